@@ -292,8 +292,8 @@ components:
         minimum: 1
     Identity:
       description: >-
-        The cluster's identity. The header is absent if there is no leader, if the cluster's feature level is below 8, or if the
-        server keeps its locks only in memory.
+        The cluster's identity. The header is absent if there is no leader, or if the server keeps its locks only in
+        memory.
       schema: {$ref: "#/components/schemas/Identity"}
   responses:
     NotCurrent:
@@ -520,9 +520,7 @@ components:
       type: object
       description: >-
         Acquires up to 1,000 locks with one request of up to 512 KiB. It never waits for a lock: an entry that joins a
-        queue gets the result `waiting` at once, and stays in the queue for 2 seconds. If a node of version 0.10.0 receives
-        the request or leads the cluster, the request has no effect, and fails with `invalid`, `too_large` or
-        `unsupported`.
+        queue gets the result `waiting` at once, and stays in the queue for 2 seconds.
       additionalProperties: false
       required: [locks]
       properties:
@@ -656,7 +654,7 @@ components:
     ReleaseMany:
       type: object
       description: >-
-        Releases up to 1,000 locks with one request of up to 512 KiB. Version 0.10.0 rejects it like an `AcquireMany`.
+        Releases up to 1,000 locks with one request of up to 512 KiB.
       additionalProperties: false
       required: [locks]
       properties:
@@ -735,8 +733,8 @@ components:
         warning: {$ref: "#/components/schemas/Warning"}
         ignored:
           type: string
-          description: >-
-            The options that the server ignored because the cluster's feature level is too low. Log this text.
+          deprecated: true
+          description: This version never sends it.
         stop: {$ref: "#/components/schemas/Stop"}
         by:
           type: string
@@ -859,7 +857,7 @@ components:
               repeated only with `again`.
             - `dropped` (422): An admin removed your request from the queue. Don't repeat it automatically.
             - `in_memory` (422): The request needs a server that has a data directory.
-            - `level` (422): The request needs a feature that stays off until the cluster's feature level rises.
+            - `level` (422): The request needs a feature that stays off until an admin finishes the server's upgrade.
             - `unsupported` (422): The server, or its cluster's leader, runs a version that is too old for the request.
             - `not_found` (404), `method` (405): The path or the HTTP method is wrong.
             - `too_large` (413), `media_type` (415): The body is too large or has too many `locks`, or its content type
