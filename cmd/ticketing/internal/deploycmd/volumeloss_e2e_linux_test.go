@@ -24,6 +24,11 @@ const (
 	stoppedWaiting  = "unless you have restored a backup, the cluster now runs without any earlier records"
 )
 
+// podNames are the host names of the pods of the bundle locks.
+var podNames = []string{
+	"locks-0.locks-nodes.locks.svc", "locks-1.locks-nodes.locks.svc", "locks-2.locks-nodes.locks.svc",
+}
+
 // containers are hosts that each run one node as its container would: with the bundle's files, and without an installer.
 type containers struct {
 	*hosts
@@ -55,6 +60,7 @@ func newContainers(t *testing.T, target string, names ...string) *containers {
 			tar -C locks/nodes/%[2]s -c . | ssh root@%[1]s 'mkdir /etc/ticketing && tar -C /etc/ticketing -x'`, name, id))
 		if target == "kubernetes" {
 			c.mountCredentials(name, id)
+			c.editHostsFile(names[0], name+"\n", name+" locks-"+id+".locks.svc\n") // the node's Service
 		}
 	}
 	return c
@@ -74,11 +80,15 @@ func (c *containers) mountCredentials(name, id string) {
 // startEmpty starts all nodes on new volumes, with files of some age.
 func (c *containers) startEmpty(age time.Duration) {
 	for _, name := range c.names {
-		c.write(name, "/etc/ticketing/"+revision.MadeFile, time.Now().Add(-age).UTC().Format(time.RFC3339)+"\n")
-		c.run("ssh root@" + name + ` 'rm -rf /var/lib/ticketing; mkdir -m 700 /var/lib/ticketing
-			` + ownSocket + ` setsid ticketing serve --config /etc/ticketing/ticketing.toml < /dev/null >> /var/log/ticketing.log 2>&1 &
-			echo $! > /run/node.pid'`)
+		c.startOneEmpty(name, age)
 	}
+}
+
+func (c *containers) startOneEmpty(name string, age time.Duration) {
+	c.write(name, "/etc/ticketing/"+revision.MadeFile, time.Now().Add(-age).UTC().Format(time.RFC3339)+"\n")
+	c.run("ssh root@" + name + ` 'rm -rf /var/lib/ticketing; mkdir -m 700 /var/lib/ticketing
+		` + ownSocket + ` setsid ticketing serve --config /etc/ticketing/ticketing.toml < /dev/null >> /var/log/ticketing.log 2>&1 &
+		echo $! > /run/node.pid'`)
 }
 
 func (c *containers) kill() {
@@ -110,15 +120,12 @@ func (c *containers) awaitPosts(text string) {
 func TestContainersThatLoseTheirVolumesNotifyAndTakeABackup(t *testing.T) {
 	t.Parallel()
 	for target, names := range map[string][]string{
-		"kubernetes": {"locks-0.locks-nodes.locks.svc", "locks-1.locks-nodes.locks.svc", "locks-2.locks-nodes.locks.svc"},
+		"kubernetes": podNames,
 		"compose":    {"a"},
 	} {
 		t.Run(target, func(t *testing.T) {
 			t.Parallel()
 			c := newContainers(t, target, names...)
-			for i, name := range names {
-				c.editHostsFile(names[0], name+"\n", fmt.Sprintf("%s locks-%c.locks.svc\n", name, 'a'+i))
-			}
 			c.startEmpty(0)
 			c.run(c.exec("run daily --once-per day --wait 60s --client-file $PWD/locks/clients/app/client.json -- true"))
 			c.await(c.exec("snapshot save - > locks.snapshot"), "")
