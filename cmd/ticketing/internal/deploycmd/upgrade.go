@@ -10,7 +10,6 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 func newUpgrade(p *cli.Program) *cobra.Command {
@@ -46,7 +45,7 @@ func finalize(ctx context.Context, c *admincli.Call, reason string) error {
 		Before: checkLeaderIsUpgraded,
 		Done:   "upgrade finalized: all features are enabled",
 	}
-	if upgrade != nil && upgrade.Target > lock.BaseLevel {
+	if upgrade != nil {
 		change.Done += "\n" + admincli.RollbackEnded
 	}
 	return change.Request(ctx, c, reason)

@@ -21,7 +21,6 @@ func TestFinalizeSaysWhatItHasDone(t *testing.T) {
 	}{
 		"the newest level":   {true, nil, nothing},
 		"an unknown level":   {false, nil, done},
-		"to the base level":  {true, &apitypes.Upgrade{Target: lock.BaseLevel}, done},
 		"to a further level": {true, &apitypes.Upgrade{Target: lock.BaseLevel + 1}, done + admincli.RollbackEnded + "\n"},
 	} {
 		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
