@@ -2,9 +2,9 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,7 +13,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica/internal/store"
-	"github.com/ticketing-io/ticketing/internal/base/durable"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 )
 
@@ -27,7 +26,6 @@ import (
 // Invariant: nothing but the start of a node with a doubt, and a clean stop, waits for a write of this file.
 
 const (
-	aliveFile   = ".alive"
 	aliveFormat = 1
 	// aliveSize is the length to which the file is padded, so that it is overwritten in place, even on a full disk.
 	aliveSize = 400
@@ -49,6 +47,8 @@ type aliveRecord struct {
 	At time.Time `json:"alive_at"`
 	// Term is raft's term when the record was written.
 	Term uint64 `json:"term"`
+	// Applied is the index of a committed entry that the log had by then, or 0.
+	Applied uint64 `json:"applied_index,omitempty"`
 	// Running is false after a clean stop.
 	Running bool `json:"running,omitempty"`
 	// InDoubt is true while the data may be outdated.
@@ -103,13 +103,6 @@ func (a aliveRecord) longestLease() time.Duration {
 	}
 	return a.Longest
 }
-
-// aliveInDir is aliveFile in a data directory.
-type aliveInDir struct{ noteInDir }
-
-func aliveIn(dir string) aliveInDir { return aliveInDir{noteInDir{filepath.Join(dir, aliveFile)}} }
-
-func (f aliveInDir) Write(data []byte) error { return durable.Overwrite(f.path, data) }
 
 // readAliveRecord returns a zero record if it can't read one. The log then has to tell the age of the data.
 func readAliveRecord(from Notes) aliveRecord {
@@ -180,8 +173,8 @@ func (r *Replica) judgeAge(s *Stores) error {
 		r.alive.longest.raise(first.Longest)
 		r.alive.update(func(a *aliveRecord) { *a = first })
 		if first.InDoubt {
-			r.log.Warn("the server did not stop cleanly, and its data has no recent sign of life, "+
-				"as after a long power cut or a return to a disk snapshot", "last_sign_of_life", first.At)
+			r.log.Warn("the log may be outdated, as after a long power cut or a return to a copy or a disk snapshot",
+				"last_sign_of_life", first.At)
 		}
 	}
 	if !r.alive.isInDoubt() {
@@ -202,7 +195,15 @@ func (r *Replica) firstAliveRecord(s *Stores) (aliveRecord, error) {
 	if last > 0 {
 		err = s.Log.GetLog(last, &entry)
 	}
-	first := readAliveRecord(r.opts.Alive).afterStart(r.wallClock(), entry, s.LeftOpen)
+	if len(snapshots) > 0 {
+		last = max(last, snapshots[0].Index)
+	}
+	stored := readAliveRecord(r.opts.Alive)
+	first := stored.afterStart(r.wallClock(), entry, s.LeftOpen)
+	if last < stored.Applied {
+		first.Applied = last
+		first.InDoubt = first.InDoubt || r.currentNote().whole() // otherwise a recovery is due anyway
+	}
 	if r.currentNote().Plan != nil { // an admin's recovery has its own grace period, or a waiver
 		first.InDoubt = false
 	}
@@ -221,7 +222,8 @@ func (r *Replica) storeAlive(isRunning bool) error {
 		}
 		a.Running = isRunning
 	})
-	r.alive.stored.Term = next.Term // a new term alone isn't worth a write, which would compete with the election's
+	// These alone aren't worth a write, which would compete with those of an election or of the log.
+	r.alive.stored.Term, r.alive.stored.Applied = next.Term, next.Applied
 	if next == r.alive.stored {
 		return nil
 	}
@@ -242,7 +244,8 @@ func (ri *raftInstance) keepAlive() {
 	check := wakeup.NewTicker(aliveCheck)
 	defer check.Stop()
 	for hadFailed := false; ; {
-		r.alive.update(func(a *aliveRecord) { a.Term = ri.raft.CurrentTerm() })
+		term, applied := ri.raft.CurrentTerm(), ri.raft.AppliedIndex()
+		r.alive.update(func(a *aliveRecord) { a.Term, a.Applied = term, cmp.Or(applied, a.Applied) })
 		err := r.storeAlive(true)
 		if !hadFailed {
 			r.logAliveFailure(err)
@@ -276,6 +279,6 @@ func forgetCrash(dir string) error {
 	if record.Format == 0 {
 		return nil
 	}
-	record.Running, record.InDoubt = false, false
+	record.Running, record.InDoubt, record.Applied = false, false, 0
 	return aliveIn(dir).Write(record.encode())
 }

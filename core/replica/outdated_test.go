@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -65,7 +64,9 @@ func (s *agingServer) startAfter(outage time.Duration) {
 }
 
 func (s *agingServer) forgetRecord() {
-	noError(s.t, os.Remove(filepath.Join(s.options.DataDir, aliveFile)))
+	files := aliveIn(s.options.DataDir)
+	noError(s.t, os.Remove(files.hidden.path))
+	noError(s.t, os.Remove(files.inLog.path))
 }
 
 func (s *agingServer) order(kind lock.Kind, token uint64) lock.Result {
@@ -265,7 +266,7 @@ func TestRecordAfterARollbackToAnOlderVersion(t *testing.T) {
 
 func TestAliveRecordHasAFixedSizeAndAChecksum(t *testing.T) {
 	latest := time.Date(9999, 1, 1, 0, 0, 0, 1, time.UTC)
-	want := aliveRecord{aliveFormat, latest, 1<<64 - 1, true, true, 1<<63 - 1, latest}
+	want := aliveRecord{aliveFormat, latest, 1<<64 - 1, 1<<64 - 1, true, true, 1<<63 - 1, latest}
 	data := want.encode()
 	if got := decodeAliveRecord(data); got != want || len(data) != aliveSize {
 		t.Errorf("got %+v from %d bytes", got, len(data))

@@ -53,8 +53,8 @@ func TestVolumeIsOutdatedAfterACopyFromBeforeARecoveryHasServed(t *testing.T) {
 	play(t, turn{step: recoverStep, ids: "abc"}, turn{step: "stand in a copy", ids: "a"}, turn{step: "remount", ids: "a"})
 }
 
-// A reset is deliberate and doesn't count as a loss, so the new cluster starts without node b, and without an identity.
-func TestRollbackIsNoticedInAClusterThatWasFoundedWithoutOneNode(t *testing.T) {
+// A reset is deliberate and doesn't count as a loss. The first run ends before the founding does.
+func TestRollbackIsNoticedInAClusterWhoseFoundingWasInterrupted(t *testing.T) {
 	play(t, turn{"reset", "abc", plannedRun{isBrief: true}}, turn{"restart", "abc", plannedRun{isClean: true}},
 		turn{step: "roll back the data", ids: "abc"})
 }

@@ -107,6 +107,12 @@ var adminSteps = []adminStep{
 			h.returnTo(h.liveCopy.data.aged())
 		}
 	}},
+	{name: "copy old data with a wildcard", change: func(h *host) {
+		h.returnToPart(func(name string) bool { return !strings.HasPrefix(name, ".") })
+	}},
+	{name: "copy an old log", hosts: 1, change: func(h *host) {
+		h.returnToPart(func(name string) bool { return strings.HasPrefix(name, "log/") })
+	}},
 	{name: "roll back to an old host", change: func(h *host) {
 		if h.liveCopy.data != nil {
 			h.disks = disks{h.liveCopy.data.aged(), h.liveCopy.marker}
@@ -175,6 +181,16 @@ func (h *host) returnTo(v volume) {
 	}
 }
 
+// returnToPart replaces some files by those of last night's copy.
+func (h *host) returnToPart(isReplaced func(name string) bool) {
+	if h.liveCopy.data == nil {
+		return
+	}
+	mixed := h.liveCopy.data.aged().without(func(name string) bool { return !isReplaced(name) })
+	maps.Copy(mixed, h.data.without(isReplaced))
+	h.returnTo(mixed)
+}
+
 // switchConfiguration changes between two configuration files with the same address, but different data directories.
 func (h *host) switchConfiguration() {
 	h.remount()
@@ -214,6 +230,7 @@ func (v volume) aged() volume {
 	record.Term = math.MaxUint64 // or the log's recent entries would look like those of a later run
 	v = maps.Clone(v)
 	v[aliveFile] = record.encode()
+	v["log/"+aliveFileInLog] = record.encode()
 	return v
 }
 

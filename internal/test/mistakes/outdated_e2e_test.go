@@ -52,6 +52,25 @@ func TestCrashAndReturnToLastNightsSnapshotGivesNoSecondHolder(t *testing.T) {
 	}
 }
 
+// A wildcard skips hidden files, so today's .alive stays beside last night's log.
+func TestCopyThatIsPutBackWithAWildcardGivesNoSecondHolder(t *testing.T) {
+	t.Parallel()
+	c := testcluster.Start(t, testcluster.Options{Single: true})
+	n := c.Nodes[0]
+	acquire(t, c, "earlier", 250*time.Second)
+	copies := lastNightsCopies(t, c)
+	acquire(t, c, "held", 250*time.Second)
+
+	c.Kill()
+	testenv.Run(t, n.DataDir, nil, "sh", "-c", `rm -rf ./* && cp -a "$0"/* .`, copies[0])
+	n.Start()
+	n.AwaitReady()
+	n.AwaitLog("grace period after a crash")
+	if got := n.Post("acquire", `{"key": "held", "lease": "5s"}`); got.Code != "busy" {
+		t.Errorf("acquire: got %s", got.Body)
+	}
+}
+
 func TestGracePeriodAfterALongPowerCutIsExplainedAndCanBeWaived(t *testing.T) {
 	t.Parallel()
 	const why = "grace period after a crash"
@@ -120,8 +139,10 @@ func lastNightsCopies(t *testing.T, c *testcluster.Cluster) []string {
 	}
 	copies := copyAll(c)
 	for _, dir := range copies {
-		if err := ageSignOfLife(filepath.Join(dir, ".alive"), 12*time.Hour); err != nil {
-			t.Fatal(err)
+		for _, file := range []string{".alive", "log/alive"} {
+			if err := ageSignOfLife(filepath.Join(dir, file), 12*time.Hour); err != nil {
+				t.Fatal(err)
+			}
 		}
 	}
 	return copies

@@ -1,0 +1,45 @@
+package replica
+
+import (
+	"errors"
+	"path/filepath"
+
+	"github.com/ticketing-io/ticketing/core/replica/internal/store"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
+)
+
+// An admin can put back a part of a data directory. For example, a shell's wildcard skips hidden files. So the sign of
+// life is stored twice. The file in the log's directory comes back with an old log, and shows its age. The hidden one
+// may stay, and shows that the log once had more entries.
+
+const (
+	aliveFile      = ".alive"
+	aliveFileInLog = "alive"
+)
+
+// aliveInDir is the sign of life in a data directory.
+type aliveInDir struct{ hidden, inLog noteInDir }
+
+func aliveIn(dir string) aliveInDir {
+	return aliveInDir{
+		hidden: noteInDir{filepath.Join(dir, aliveFile)},
+		inLog:  noteInDir{filepath.Join(store.LogDir(dir), aliveFileInLog)},
+	}
+}
+
+// Read returns the record that belongs to the log, with the highest index of both files.
+func (f aliveInDir) Read() ([]byte, error) {
+	hidden, record := readAliveRecord(f.hidden), readAliveRecord(f.inLog)
+	applied := max(hidden.Applied, record.Applied)
+	olderVersionRan := hidden.Format != 0 && hidden.Applied == 0 && hidden.At.After(record.At)
+	if record.Format == 0 || olderVersionRan { // version 0.11.0 writes only the hidden file, and no index
+		record = hidden
+	}
+	record.Applied = applied
+	return record.encode(), nil
+}
+
+func (f aliveInDir) Write(data []byte) error {
+	errInLog := durable.Overwrite(f.inLog.path, data)
+	return errors.Join(errInLog, durable.Overwrite(f.hidden.path, data))
+}
