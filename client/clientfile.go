@@ -162,13 +162,6 @@ func (f *clientFile) unchecked() (version *clientfile.File, addrs []string) {
 	return f.newest, slices.DeleteFunc(slices.Clone(f.newest.Addresses), isDone)
 }
 
-// compare reports whether the broker uses addr already, and whether version has the CA in use.
-func (f *clientFile) compare(version *clientfile.File, addr string) (isListed, sameCA bool) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return slices.Contains(f.listed, addr), version.CA != "" && version.CA == f.inUse.CA
-}
-
 // admit records that addr has passed its check with the credentials of version, unless the file has changed again.
 func (f *clientFile) admit(version *clientfile.File, addr string) {
 	f.mu.Lock()

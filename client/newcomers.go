@@ -99,7 +99,7 @@ func (b *Broker) inUse() (inUse follow.InUse, isUrgent bool) {
 	defer b.unlock()
 	followed := b.following.Followed()
 	serves := slices.ContainsFunc(b.sightings(), func(o follow.Sighting) bool { return o.Identity == followed })
-	return follow.InUse{Identity: followed, IsCluster: b.named.addr != "", Serves: serves}, b.serving == nil || b.renewals.used > 0
+	return follow.InUse{Identity: followed, Serves: serves}, b.serving == nil || b.renewals.used > 0
 }
 
 // checkAddress asks addr for its identity, and starts to use it if it belongs to the cluster in use.
@@ -109,7 +109,7 @@ func (b *Broker) checkAddress(version *clientfile.File, addr string) finding {
 		return finding{addr: addr, why: err.Error()}
 	}
 
-	shown.IsListed, shown.SameCA = b.cfg.file.compare(version, addr)
+	shown.IsListed = slices.Contains(b.cfg.file.addresses(), addr)
 	inUse, _ := b.inUse()
 	objection := inUse.Objection(shown)
 	if objection != "" {
@@ -153,7 +153,7 @@ func (b *Broker) askNewcomer(cfg *Config, addr string) (follow.Newcomer, error) 
 
 	s.noteIdentity(state.Ext)
 	inUse, _ := b.inUse()
-	mayLackLeader := !s.announced && !inUse.Identity.IsNone() // a cluster without an identity announces none
+	mayLackLeader := !s.announced && !inUse.Identity.IsNone() // a server in memory announces none
 	if mayLackLeader {
 		return follow.Newcomer{}, errors.New("it announces no identity")
 	}

@@ -14,9 +14,8 @@ func TestOnlyTheClusterInUseGivesNewAddresses(t *testing.T) {
 		t.Fatal(err)
 	}
 	var cases []struct {
-		Name, Followed, Shown                  string
-		Cluster, Serves, Single, Listed, Taken bool
-		SameCA                                 bool `json:"same_ca"`
+		Name, Followed, Shown         string
+		Serves, Single, Listed, Taken bool
 	}
 	if err := json.Unmarshal(text, &cases); err != nil {
 		t.Fatal(err)
@@ -26,8 +25,8 @@ func TestOnlyTheClusterInUseGivesNewAddresses(t *testing.T) {
 		return id
 	}
 	for _, c := range cases {
-		inUse := InUse{Identity: parse(c.Followed), IsCluster: c.Cluster, Serves: c.Serves}
-		objection := inUse.Objection(Newcomer{Identity: parse(c.Shown), IsSingle: c.Single, IsListed: c.Listed, SameCA: c.SameCA})
+		inUse := InUse{Identity: parse(c.Followed), Serves: c.Serves}
+		objection := inUse.Objection(Newcomer{Identity: parse(c.Shown), IsSingle: c.Single, IsListed: c.Listed})
 		if (objection == "") != c.Taken {
 			t.Errorf("%s: objection %q", c.Name, objection)
 		}
