@@ -5,12 +5,9 @@ package lock
 // to restore or recover.
 const Level = 11
 
-// BaseLevel is the feature level that every member must support. A cluster rises to it by itself, because each
+// BaseLevel is the lowest feature level at which a server grants locks. Older data rises to it by itself, because each
 // version that it may roll back to can read it. Only an admin raises the level any further.
 const BaseLevel = 11
-
-// LevelAdvice says what to do if a feature needs a higher level than the cluster has.
-const LevelAdvice = `"ticketing status" says what the upgrade is waiting for`
 
 const (
 	// firstLevel is the level of an empty machine. Replicas of all versions must start with it.
@@ -41,24 +38,13 @@ const (
 	CorrectionLevel = 11
 )
 
-// features says for operators what each level adds.
-var features = [Level + 1]string{
-	RecoveryLevel:   "restore and recovery through the log",
-	ClaimLevel:      "waiters that keep their place, and exact cooldowns",
-	JobLevel:        "job records, and jobs that run once per period",
-	ShareLevel:      "semaphores, shared locks and notes",
-	ScheduleLevel:   "jobs with a schedule, repeated and interrupted runs",
-	PauseLevel:      "stopping a holder, pausing a job, and the output of failed runs",
-	IdentityLevel:   "an identity that keeps other clusters out, and tokens that rise after a return to an older copy",
-	WatchLevel:      "watched runs, declared crontabs, the machines of a job, and alerts for a schedule that drifts",
-	LossLevel:       "late results and more room for watched jobs, a report of lost records, and a restore that undoes the loss",
-	CorrectionLevel: "correcting a wrong restore with another one, until the first lock is granted, and longer limits for watched runs",
-}
+// features says for operators what each level above BaseLevel adds.
+var features = [Level + 1]string{}
 
 // Features describes what the levels above from add, up to and including to.
 func Features(from, to uint32) []string {
 	list := []string{}
-	for level := max(from, firstLevel) + 1; level <= min(to, Level); level++ {
+	for level := max(from, BaseLevel) + 1; level <= min(to, Level); level++ {
 		list = append(list, features[level])
 	}
 	return list
