@@ -64,8 +64,8 @@ type Config struct {
 	// Receivers are the sections [[webhook.receiver]]. Only the file has them too.
 	Receivers []Receiver
 
-	// DefaultMarker is the Place.Marker of a default data directory, and otherwise empty.
-	DefaultMarker string
+	// Place is that of a single server's address, if the server uses its data directory or its marker file.
+	Place Place
 
 	// sources has the keys that are set. A section in the file is a key too.
 	sources map[string]source

@@ -14,6 +14,8 @@ type Place struct {
 	DataDir string
 	// Marker is the path of the marker file, outside DataDir. It may be empty.
 	Marker string
+	// Host is the host's name in the server's address, or else its IP address. Listen always has the IP address.
+	Host, Listen string
 }
 
 // StateDir returns Ticketing's state directory, that of systemd or else of the user. It returns "" if none is known.
@@ -53,7 +55,7 @@ func (c *checker) storage(defaultPlace func(listen string) (Place, error)) {
 		c.fault("data_dir", "%v", err)
 		return
 	}
-	c.DataDir, c.DefaultMarker = place.DataDir, place.Marker
+	c.DataDir, c.Place = place.DataDir, place
 }
 
 // chooseMemoryOrDisk treats in_memory and data_dir as one setting, so that a flag can override a file.

@@ -116,6 +116,8 @@ func (r *Replica) logRecovery(e recoveryEvidence, d recoveryDecision) {
 		r.log.Warn("earlier locks were discarded, and clients may still hold them: starting with a grace period", "file", r.hints.granted.path)
 	case d.cause == interruptedWrite:
 		r.log.Warn("a power cut interrupted a write that was never acknowledged; no lock is lost, and the fencing tokens were raised")
+	case d.cause == lostEntries && e.followsIdleStop:
+		r.log.Warn("raised the fencing tokens above those of the last server at this address")
 	case d.cause == lostEntries && e.undoneRank != 0:
 		r.log.Warn("the data is older than what was served before, because a mount is back, a disk was rolled back, " +
 			"or the data was copied here after a trial start; " +

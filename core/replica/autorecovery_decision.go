@@ -51,7 +51,7 @@ func decideRecovery(e recoveryEvidence) recoveryDecision {
 	case unfinishedWait:
 		mustWait = true
 	case lostEntries:
-		mustWait = true
+		mustWait = !e.followsIdleStop
 		d.recovery = lock.Recovery{Skipped: e.everSkipped(), Jump: e.jumpAfterLoss()}
 	case interruptedWrite: // the jump lets fences hold even if damage has looked like a power cut
 		d.recovery = lock.Recovery{Skipped: e.everSkipped(), Jump: lock.TailJump}
@@ -113,6 +113,9 @@ func (e recoveryEvidence) everSkipped() uint64 { return max(e.markerSkipped, e.s
 // jumpAfterLoss returns how many tokens to skip for lost entries. The long jump also ends the renewals of all grants,
 // because any of them may have expired in those entries.
 func (e recoveryEvidence) jumpAfterLoss() uint64 {
+	if e.followsIdleStop { // a developer may switch between two directories more often than long jumps would allow
+		return lock.TailJump
+	}
 	lostAdminsRecovery := e.everSkipped() >= e.skipped+lock.TokenJump
 	if e.lostSeveralWrites || lostAdminsRecovery {
 		return lock.TokenJump

@@ -37,6 +37,9 @@ type recoveryEvidence struct {
 	undoneRank        uint64 // the highest rank in the marker of a voter that has older data, or 0
 	markerSkipped     uint64 // the most skipped tokens that a member's marker or a founder has reported
 
+	// From the marker file of an address.
+	followsIdleStop bool // the tail is torn only because the data is older, and the newer data had no lock
+
 	// From the leader's electors. recoverAutomatically adds these, because it has to ask for them.
 	isInDoubt    bool          // see wasElectedInDoubt
 	longestLease time.Duration // 0 if unknown
@@ -58,6 +61,7 @@ func (ri *raftInstance) collectEvidence() recoveryEvidence {
 		lostSeveralWrites: own.LongTail,
 		undoneRank:        own.Undoes,
 		markerSkipped:     max(own.MarkerSkipped, own.Founding.Skipped),
+		followsIdleStop:   own.Undoes != 0 && ri.r.followsIdleStop.Load(),
 	}
 	ri.r.view(func(m *lock.Machine) {
 		e.skipped = m.Skipped()

@@ -77,7 +77,7 @@ func (r *Replica) signOfEarlierLife() string {
 	if r.followsDisplacement() && !r.leasesEnded.Load() {
 		return signDisplaced
 	}
-	if r.opts.EarlierLife == nil || r.leasesEnded.Load() {
+	if r.opts.EarlierLife == nil || r.leasesEnded.Load() || r.followsIdleStop.Load() {
 		return ""
 	}
 	return r.opts.EarlierLife()

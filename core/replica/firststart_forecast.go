@@ -28,6 +28,7 @@ func ForecastPause(o Options) (string, error) {
 		return "", err
 	}
 
+	r.followLastServer()
 	cause, grace := r.causeOfPause(), o.Timers.gracePeriod(false)
 	alive := readAliveRecord(aliveIn(o.DataDir))
 	isInDoubt := r.note.HadState && r.note.Plan == nil && alive.afterStart(r.wallClock(), raft.Log{}, false).InDoubt
@@ -58,7 +59,7 @@ func (r *Replica) causeOfPause() string {
 		return "a recovery is planned"
 	case !n.HadState:
 		return r.causeOfPauseWhenEmpty()
-	case n.predates(r.marker):
+	case n.predates(r.marker) && !r.followsIdleStop.Load():
 		return "the data is older than what this server has run with before, as after you put back a copy"
 	case r.followsDisplacement():
 		return "the data directory has replaced that of a running server"

@@ -178,6 +178,8 @@ func (ri *raftInstance) begin(change uint64) error {
 	if epoch, err = ri.recoverAutomatically(epoch); err != nil {
 		return err
 	}
+	ri.hasRecovered.Store(true)
+	ri.r.followsIdleStop.Store(false)
 	if err := ri.recordSkipped(); err != nil {
 		return err
 	}

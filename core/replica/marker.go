@@ -39,6 +39,8 @@ type marker struct {
 	Skipped uint64 `json:"skipped"`
 	// Members has the IDs and raft addresses of the other members of that life.
 	Members []Member `json:"members,omitempty"`
+
+	isIdle bool // only for writing a record; see marker_address.go
 }
 
 // storedMarker is a marker with its checksum. The file is rewritten in place, so a crash can leave a mix of two markers.
@@ -138,6 +140,7 @@ func (r *Replica) markNewData(rank uint64) {
 // markerTimeout per write, and starts no second write while one hangs.
 func (r *Replica) writeMarker(next marker) {
 	next.Format, next.Node = markerFormat, r.opts.NodeID
+	next.isIdle = r.stoppedIdle.Load()
 	hasOwnRecord := r.markerStored.Load() // the marker that was read may be unowned, or from other settings
 	if hasOwnRecord && next.equal(r.currentMarker()) {
 		return

@@ -115,14 +115,22 @@ func (r *Replica) undoneRank() uint64 {
 
 // doubtOlderData records a torn tail if the node's data predates its marker.
 func (r *Replica) doubtOlderData() error {
-	m := r.currentMarker()
-	if !r.currentNote().predates(m) {
+	own := r.currentNote()
+	if !own.predates(r.currentMarker()) {
 		return nil
 	}
 	r.replacesNewerData.Store(true)
-	r.log.Warn("this node has served newer data than its data directory has now, for example after a restore or from a copy: check its mount. "+
-		"This is harmless if the data was copied here after a trial start that no client used. "+
-		"The older data is served only if all voters have it, and after a grace period", "dir", r.opts.DataDir)
+	if !own.whole() || r.followsDisplacement() { // the data needs a grace period anyway
+		r.followsIdleStop.Store(false)
+	}
+	if r.followsIdleStop.Load() {
+		r.log.Warn("the last server at this address had other data, so its job records are missing: check the data directory",
+			"dir", r.opts.DataDir)
+	} else {
+		r.log.Warn("this node has served newer data than its data directory has now, for example after a restore or from a copy: check its mount. "+
+			"This is harmless if the data was copied here after a trial start that no client used. "+
+			"The older data is served only if all voters have it, and after a grace period", "dir", r.opts.DataDir)
+	}
 	return r.updateNote(func(n *note) { n.Tail, n.LongTail, n.Lossless = TailTorn, true, false })
 }
 

@@ -19,6 +19,8 @@ const sharedMarkerFormat = 3
 type markerRecord struct {
 	markerfile.Server
 	Marker marker `json:"marker"`
+	// State is empty, except in the marker file of an address. Version 0.11.0 drops it from all records when it writes.
+	State serverState `json:"state,omitempty"`
 }
 
 // markerRecords is the content of a marker file.
@@ -124,7 +126,7 @@ func writeOwnMarker(to Notes, m marker) error {
 	}
 	return file.Update(func(old []byte) []byte {
 		records := decodeMarkerRecords(old)
-		records.put(markerRecord{file.Server, m})
+		records.put(markerRecord{Server: file.Server, Marker: m, State: stateFor(file, m)})
 		return records.encode()
 	})
 }

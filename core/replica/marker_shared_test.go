@@ -24,7 +24,7 @@ func markerAt(rank uint64) marker {
 
 func withRecord(data []byte, server markerfile.Server, m marker) []byte {
 	records := decodeMarkerRecords(data)
-	records.put(markerRecord{server, m})
+	records.put(markerRecord{Server: server, Marker: m})
 	return records.encode()
 }
 

@@ -67,6 +67,7 @@ type raftInstance struct {
 	absentMembers atomic.Pointer[string] // what awaitAllMembers is waiting for, or nil
 
 	enteredTerm     atomic.Uint64 // ahead of raft's term while that is being written
+	hasRecovered    atomic.Bool   // as the leader, it has applied the whole log and all recoveries that were due
 	transferring    atomic.Bool   // a leadership transfer is in progress or has succeeded
 	leaving         atomic.Bool   // the node is about to stop, and starts no more elections
 	abstains        atomic.Bool   // its data is in doubt, and it leaves the election to the others
@@ -143,6 +144,7 @@ func (r *Replica) runInstance() error {
 	err = ri.close()
 	isCleanStop := err == nil && errors.Is(ri.err, errStopped)
 	if isCleanStop {
+		r.stoppedIdle.Store(ri.isIdle())
 		r.outrankCopies()
 		r.recordCleanStop()
 	}

@@ -43,6 +43,9 @@ type Replica struct {
 
 	replacesNewerData atomic.Bool // the data predated the marker at the start, and has stored no entry since
 
+	followsIdleStop atomic.Bool // this start needn't wait because of its marker; see marker_address.go
+	stoppedIdle     atomic.Bool // the node has stopped cleanly, and no client can have a lock
+
 	greeted atomic.Bool // another node has connected, as it does after its start; see reachMayHaveChanged
 
 	place     store.Place // see disk_displaced.go
@@ -114,6 +117,7 @@ func New(o Options) (*Replica, error) {
 	n.list = listID(r.opts.Members)
 	r.note, r.storage, r.founding = n, HasState, n.Founding
 	r.loadMarker()
+	r.followLastServer()
 	r.age.setOrigin(n.lineage().Origin)
 	if o.Single { // mark the directory: checkUnused rejects one that has files but no note
 		if err := r.updateNote(func(*note) {}); err != nil {

@@ -1,9 +1,9 @@
-// Package datadir finds and prepares the data directory of a single server whose settings name none, and checks that
-// a container's data directory outlives the container. Start reading at Find.
+// Package datadir finds and prepares the default data directory and the marker file of a single server's address, and
+// checks that a container's data directory outlives the container. Start reading at Find.
 //
 // Each server has a place in the user's state directory:
 //
-//	servers/127.0.0.1-5225/data                  the data directory
+//	servers/127.0.0.1-5225/data                  the data directory, unless a setting names another
 //	servers/127.0.0.1-5225/has-served            the marker file, which reveals that the data was lost or replaced
 //	servers/127.0.0.1-5225/listens-on-127.0.0.1  an empty file for each host that the server has listened on
 //
@@ -72,7 +72,35 @@ func Find(ctx context.Context, listen string, env func(string) (string, bool)) (
 	if err != nil {
 		return nil, err
 	}
-	return findAmong(servers, hosts, port)
+	d, err := findAmong(servers, hosts, port)
+	if err != nil {
+		return nil, err
+	}
+	d.Host = hosts[len(hosts)-1]
+	d.Listen = net.JoinHostPort(unspell(hosts[0]), strconv.Itoa(port))
+	return d, nil
+}
+
+// OpenBeside finds and opens the place of a server that has its own data directory, for the sake of the marker file.
+// It returns a zero Place for port 0 and in a container, which have no lasting marker.
+func OpenBeside(ctx context.Context, ownDir, listen string, env func(string) (string, bool)) (config.Place, error) {
+	d, err := Find(ctx, listen, env)
+	if err != nil || d.Temporary || d.Marker == "" {
+		return config.Place{}, err
+	}
+	if isInside(d.Marker, ownDir) { // it would be lost with the data, and the server refuses a directory with other files
+		return config.Place{}, errors.New("the state directory is inside the data directory")
+	}
+	if _, err := d.Open(); err != nil { // only a temporary place needs to be closed
+		return config.Place{}, err
+	}
+	return d.Place, nil
+}
+
+// isInside reports whether a path is below a directory. Neither has to exist.
+func isInside(path, dir string) bool {
+	relative, err := filepath.Rel(realPath(dir), realPath(path))
+	return err == nil && filepath.IsLocal(relative)
 }
 
 func findAmong(servers string, hosts []string, port int) (*Default, error) {

@@ -45,7 +45,7 @@ func TestServersWithTheSameClientsShareAPlace(t *testing.T) {
 		home, addresses := t.TempDir(), strings.Fields(starts)
 		first, _ := open(t, home, addresses[0])
 		for _, listen := range addresses[1:] {
-			if d, _ := open(t, home, listen); d.Place != first.Place || d.Neighbors != nil {
+			if d, _ := open(t, home, listen); d.DataDir != first.DataDir || d.Marker != first.Marker || d.Neighbors != nil {
 				t.Errorf("%s: got %+v for %s, want %+v", starts, d, listen, first)
 			}
 		}
@@ -165,5 +165,35 @@ func TestAContainerWritesNothingToTheWorkingDirectory(t *testing.T) {
 	entries, err := os.ReadDir(working)
 	if err != nil || len(entries) > 0 || d.Place != (config.Place{DataDir: volume}) {
 		t.Errorf("got %+v and the files %v, %v", d.Place, entries, err)
+	}
+}
+
+func TestOwnDirectoryGetsTheMarkerOfItsAddress(t *testing.T) {
+	home := t.TempDir()
+	plain, _ := open(t, home, "127.0.0.1:7")
+	place, err := OpenBeside(t.Context(), t.TempDir(), "localhost:07", only("HOME", home))
+	if err != nil || place.Marker != plain.Marker || place.Listen != "127.0.0.1:7" || place.Host != "localhost" {
+		t.Errorf("got %+v, %v", place, err)
+	}
+}
+
+func TestOwnDirectoryCanDoWithoutAMarker(t *testing.T) {
+	home := t.TempDir()
+	for name, c := range map[string]struct {
+		variable, value, dir, listen string
+		isError                      bool
+	}{
+		"no home":           {"HOME", "", t.TempDir(), ":7", true},
+		"unwritable home":   {"HOME", os.DevNull, t.TempDir(), ":7", true},
+		"home in the data":  {"HOME", home, home, ":7", true},
+		"state in the data": {"STATE_DIRECTORY", home + "/new", home + "/new/", ":7", true},
+		"container":         {config.ContainerEnv, home, t.TempDir(), ":7", false},
+		"port 0":            {"HOME", home, t.TempDir(), ":0", false},
+	} {
+		place, err := OpenBeside(t.Context(), c.dir, c.listen, only(c.variable, c.value))
+		written, _ := os.ReadDir(home)
+		if place != (config.Place{}) || (err != nil) != c.isError || len(written) > 0 {
+			t.Errorf("%s: got %+v, %v, and the files %v", name, place, err, written)
+		}
 	}
 }

@@ -49,6 +49,9 @@ func spell(ip netip.Addr) string {
 	return strings.ReplaceAll(ip.String(), ":", "_")
 }
 
+// unspell returns the IP address for a result of spell.
+func unspell(host string) string { return strings.ReplaceAll(host, "_", ":") }
+
 // overlap reports whether one client could reach listeners with both lists of hosts.
 func overlap(a, b []string) bool {
 	isInB := func(host string) bool { return slices.Contains(b, host) }

@@ -27,6 +27,9 @@ const (
 type File struct {
 	Path   string
 	Server Server
+	// DefaultDir is set if the file belongs to an address instead of an installation. It is the default data directory
+	// of that address, spelled like Server.DataDir.
+	DefaultDir string
 }
 
 // Read returns the content of the file.

@@ -8,7 +8,7 @@ import (
 
 // Server names the owner of a record in the file. It has only settings, because the data is what the record must check.
 type Server struct {
-	Config  string `json:"config"`   // the path of the configuration file
+	Config  string `json:"config"`   // the path of the configuration file, or a name in its place
 	DataDir string `json:"data_dir"` // the path of the data directory
 	Listen  string `json:"listen"`   // the address for clients
 }
@@ -16,6 +16,11 @@ type Server struct {
 // NewServer returns the Server with these settings.
 func NewServer(config, dataDir, listen string) Server {
 	return Server{Config: stablePath(config), DataDir: stablePath(dataDir), Listen: listen}
+}
+
+// OfAddress returns the marker file of an address with the given default data directory.
+func OfAddress(path, defaultDir string, server Server) File {
+	return File{Path: path, Server: server, DefaultDir: stablePath(defaultDir)}
 }
 
 // stablePath returns a path that doesn't depend on the working directory, and that JSON can store. It follows no link in
@@ -33,7 +38,12 @@ func stablePath(path string) string {
 // MayBe reports whether s and other can be one server. Two servers that run side by side share neither a data directory
 // nor an address. So a match in either means that a configuration file was renamed or copied, and has the same clients.
 func (s Server) MayBe(other Server) bool {
-	return s.Config == other.Config || s.DataDir == other.DataDir || addressesOverlap(s.Listen, other.Listen)
+	return s.DataDir == other.DataDir || s.SharesClients(other)
+}
+
+// SharesClients is MayBe without regard to the data directories.
+func (s Server) SharesClients(other Server) bool {
+	return s.Config == other.Config || addressesOverlap(s.Listen, other.Listen)
 }
 
 // addressesOverlap reports whether one client address could reach both listeners.

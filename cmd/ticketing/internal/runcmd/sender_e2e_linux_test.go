@@ -226,6 +226,7 @@ func TestTimingAResultWaitsForItsOwnCluster(t *testing.T) {
 	restartWith := func(dir string) {
 		s.Kill()
 		s.Flags[slices.Index(s.Flags, "--data-dir")+1] = dir
+		s.Variables = append(s.Variables, "XDG_STATE_HOME="+t.TempDir()) // so that it doesn't wait for the other's locks
 		s.StartAndWait()
 	}
 	hasJob := func(key string) bool { return clitest.Run(t, s.OperatorEnv(), "jobs", key).Code == 0 }

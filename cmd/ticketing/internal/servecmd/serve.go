@@ -92,6 +92,7 @@ func serve(ctx context.Context, p *cli.Program, stderr *logqueue.Queue, printLin
 	signals.SurvivePipes() // keep the locks even if nothing reads the log
 	var links io.Writer
 	if printLink || isUnloggedTerminal(p.Stdout) {
+		p.KeepStdoutPrivate()
 		queue := logqueue.New(p.Stdout)
 		defer queue.Close()
 		links = queue
@@ -172,6 +173,7 @@ func (s *serving) start(ctx context.Context) error {
 		if err := s.storage.open(&l.Config, s.log); err != nil {
 			return nil, nil, err
 		}
+		s.storage.markAddress(ctx, &l.Config, s.sources.File, s.log)
 		c.Node, c.Outbound, c.Logger, c.Marker = l.Config, l.Outbound, s.log, l.Marker()
 		c.FromBundle = !l.Revision.IsZero()
 		c.NewEditor = func(call edit.Call) edit.Editor {

@@ -63,6 +63,22 @@ func (s *storage) open(cfg *config.Config, log *slog.Logger) (err error) {
 	return nil
 }
 
+// markAddress gives a single server with its own data directory the marker file of its address, unless it has a
+// configuration file, whose marker is beside that file. Unlike the default directory, the server can do without.
+func (s *storage) markAddress(ctx context.Context, cfg *config.Config, file string, log *slog.Logger) {
+	hasOwnDir := cfg.Durable() && s.place == nil
+	if file != "" || !hasOwnDir {
+		return
+	}
+	var err error
+	cfg.Place, err = datadir.OpenBeside(ctx, cfg.DataDir, cfg.Listen, s.env)
+	if err != nil {
+		reason, _, _ := strings.Cut(err.Error(), "; ") // the advice after it is for the default directory
+		log.Warn("this server has no marker file, so it won't notice if its data directory is lost or changed; "+
+			"set XDG_STATE_HOME to a writable directory outside the data directory", "error", reason)
+	}
+}
+
 func (s *storage) close() {
 	if s.done != nil {
 		s.done()
