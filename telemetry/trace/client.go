@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
@@ -93,23 +92,24 @@ func (c *collectorClient) Shutdown(ctx context.Context) error {
 }
 
 // newOTLPExporter returns the SDK's exporter. With gRPC, only the environment can name a proxy.
-func newOTLPExporter(ctx context.Context, protocol string, network *outbound.Network, retries bool) (*otlptrace.Exporter, error) {
+func newOTLPExporter(
+	ctx context.Context, protocol string, network *outbound.Network, retries bool,
+) (sdk.SpanExporter, error) {
 	// The SDK's own pauses often leave time for only one retry within its timeout.
 	retry := otlptracegrpc.RetryConfig{Enabled: retries, InitialInterval: firstPause, MaxInterval: longestPause, MaxElapsedTime: time.Minute}
-	forGRPC := []otlptracegrpc.Option{otlptracegrpc.WithRetry(retry)}
-	forHTTP := []otlptracehttp.Option{otlptracehttp.WithRetry(otlptracehttp.RetryConfig(retry)), otlptracehttp.WithProxy(network.Proxy)}
-	if network.Roots() != nil && usesDefaultTLS() {
-		conf := &tls.Config{RootCAs: network.Roots()}
-		forGRPC = append(forGRPC, otlptracegrpc.WithTLSCredentials(credentials.NewTLS(conf)))
-		forHTTP = append(forHTTP, otlptracehttp.WithTLSClientConfig(conf))
-	}
+	httpRetry := otlptracehttp.WithRetry(otlptracehttp.RetryConfig(retry))
 	switch protocol {
 	case ProtocolGRPC:
-		return otlptracegrpc.New(ctx, forGRPC...)
+		options := []otlptracegrpc.Option{otlptracegrpc.WithRetry(retry)}
+		if network.Roots() != nil && usesDefaultTLS() {
+			conf := &tls.Config{RootCAs: network.Roots()}
+			options = append(options, otlptracegrpc.WithTLSCredentials(credentials.NewTLS(conf)))
+		}
+		return otlptracegrpc.New(ctx, options...)
 	case ProtocolHTTP:
-		return otlptracehttp.New(ctx, append(forHTTP, otlptracehttp.WithEncoding(otlptracehttp.EncodingProtobuf))...)
+		return newHTTPExporter(ctx, network, httpRetry, otlptracehttp.WithEncoding(otlptracehttp.EncodingProtobuf))
 	case ProtocolJSON:
-		return otlptracehttp.New(ctx, append(forHTTP, otlptracehttp.WithEncoding(otlptracehttp.EncodingJSON))...)
+		return newHTTPExporter(ctx, network, httpRetry, otlptracehttp.WithEncoding(otlptracehttp.EncodingJSON))
 	}
 	return nil, fmt.Errorf("unknown protocol: %q", protocol)
 }

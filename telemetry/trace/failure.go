@@ -22,6 +22,10 @@ func summarize(err error) string {
 	text := err.Error()
 	status := httpStatus().FindStringSubmatch(text)
 	switch {
+	case errors.Is(err, errRedirect):
+		return errRedirect.Error()
+	case errors.Is(err, errWebPage):
+		return errWebPage.Error()
 	case grpcAnswer().MatchString(text):
 		return "the collector expects gRPC on this port, but the server sends HTTP"
 	case status != nil:
