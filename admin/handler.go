@@ -116,7 +116,6 @@ func (s *Server) readyText() string {
 // say answers with one line of plain text.
 func say(w http.ResponseWriter, status int, line string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
 	fmt.Fprintln(w, strings.ReplaceAll(line, "\n", "; "))
 }

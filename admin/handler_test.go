@@ -90,6 +90,10 @@ func TestRoutes(t *testing.T) {
 		if answer.Header().Get("X-Content-Type-Options") != "nosniff" {
 			t.Errorf("%s %s: the X-Content-Type-Options header is missing", test.method, test.path)
 		}
+		isStatic := test.path == "/js/app.js"
+		if got := answer.Header().Get("Cache-Control"); got != "no-store" && !isStatic {
+			t.Errorf("%s %s: got Cache-Control %q", test.method, test.path, got)
+		}
 	}
 }
 

@@ -115,6 +115,25 @@ func TestBothPathsGiveTheSameAnswers(t *testing.T) {
 	})
 }
 
+func TestProxiesMayCacheNoAnswerToAGet(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, n *testNode, connect func() line) {
+		want := func(request string, status int, cacheControl string) {
+			t.Helper()
+			l := connect()
+			l.send(request)
+			header, _ := l.want(status)
+			if got := header.Get("Cache-Control"); got != cacheControl {
+				t.Errorf("%q: got Cache-Control %q, want %q", request, got, cacheControl)
+			}
+		}
+		want(getReady, 200, "no-store")
+		want(strings.Replace(getReady, "ready", "ready?probe=1", 1), 200, "no-store")
+		want(strings.Replace(getReady, "ready", "holders", 1), 405, "no-store")
+		want(strings.Replace(getReady, "/v1/ready", "/metrics", 1), 404, "no-store")
+		want(rawPost("holders", `{"key": "k"}`), 200, "")
+	})
+}
+
 func TestRequestsInEveryFormAreAnswered(t *testing.T) {
 	const body = `{"key": "k"}`
 	whole := rawPost("holders", body)

@@ -64,7 +64,9 @@ func (s *Server) serve(in *incoming) response {
 	default: // this route needs no token, and the reason can name files and nodes
 		a = failure(codeNoLeader, `this node is out of service: "ticketing status" shows the reason`)
 	}
-	return s.responseTo(in, name, a)
+	r := s.responseTo(in, name, a)
+	r.noStore = true // operations save the header, because proxies don't cache the answer to a POST
+	return r
 }
 
 // operation returns nil unless the request is a POST for an operation.

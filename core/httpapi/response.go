@@ -14,6 +14,7 @@ type response struct {
 	identity string // Identity as text; "" for none
 	age      string // of the identity's origin in milliseconds; "" if the response doesn't have it
 	isLast   bool   // the connection closes after it
+	noStore  bool   // it tells proxies not to cache it
 }
 
 // responseTo completes the reply to a request, and counts it under the name of its route.
@@ -57,6 +58,9 @@ func (s *Server) count(in *incoming, name, code string, forwarded bool) {
 // eachHeader calls set for each header, except those that package http adds by itself.
 func (r *response) eachHeader(set func(name, value string)) {
 	set("Content-Type", "application/json")
+	if r.noStore {
+		set("Cache-Control", "no-store")
+	}
 	if r.forwarded {
 		set("Ticketing-Forwarded", "true")
 	}
