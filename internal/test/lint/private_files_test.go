@@ -11,6 +11,9 @@ import (
 var privateOutput = regexp.MustCompile(
 	`(credential add|openssl rand|snapshot save -|snapshot export|support --output -).* >`)
 
+// directOutput matches a command whose stdout is the file itself, so that the program can protect it.
+var directOutput = regexp.MustCompile(`^ +(sudo )?ticketing [^|;&]*$`)
+
 // exposingCommands returns the indented commands that write private output before their block has set a umask.
 func exposingCommands(text string) (commands []string) {
 	text = strings.NewReplacer("\\\n", "", "> /dev/null", "").Replace(text)
@@ -18,7 +21,7 @@ func exposingCommands(text string) (commands []string) {
 	for _, line := range strings.Split(text, "\n") {
 		isCommand := strings.HasPrefix(line, "    ")
 		hasUmask = isCommand && (hasUmask || strings.TrimSpace(line) == "umask 077")
-		isProtected := hasUmask || strings.Contains(line, "(umask 077")
+		isProtected := hasUmask || strings.Contains(line, "(umask 077") || directOutput.MatchString(line)
 		if isCommand && !isProtected && privateOutput.MatchString(line) {
 			commands = append(commands, strings.TrimSpace(line))
 		}
@@ -27,18 +30,20 @@ func exposingCommands(text string) (commands []string) {
 }
 
 // The shell creates a redirected file, so with the usual umask every user of the machine could read it.
+// The program can't prevent that from behind a pipe, ssh or a container.
 func TestExamplesKeepPrivateOutputFromOtherUsers(t *testing.T) {
 	t.Parallel()
 	const sample = `
     umask 077
-    ticketing admin credential add a > a
+    ssh a ticketing admin credential add a > a
 
-    (umask 077; ticketing snapshot save - > b)
-    ticketing snapshot export /backup > /dev/null
+    (umask 077; ssh b ticketing snapshot save - > b)
+    ticketing snapshot save - > b
+    ssh b ticketing snapshot export /backup > /dev/null
     ticketing snapshot export /backup | gzip >/var/c
-    ticketing admin credential add d \
+    ssh d ticketing support --output - \
       > d`
-	want := []string{"ticketing snapshot export /backup | gzip >/var/c", "ticketing admin credential add d       > d"}
+	want := []string{"ticketing snapshot export /backup | gzip >/var/c", "ssh d ticketing support --output -       > d"}
 	got := exposingCommands(sample)
 	if !slices.Equal(got, want) {
 		t.Fatalf("commands of the sample: got %q, want %q", got, want)

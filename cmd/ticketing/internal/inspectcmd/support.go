@@ -36,6 +36,9 @@ func newSupport(p *cli.Program) *cobra.Command {
 	flags.Add(cmd)
 	cli.JSONFlag(cmd, &asJSON)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if output == cli.StandardStream {
+			p.KeepStdoutPrivate()
+		}
 		source, err := newSupportSource(cmd, p, &flags, hashKeys)
 		if err != nil {
 			return err

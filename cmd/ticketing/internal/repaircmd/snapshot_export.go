@@ -18,6 +18,7 @@ func newSnapshotExport(p *cli.Program) *cobra.Command {
 		Short: "Verify a saved snapshot and write it to standard output",
 		Args:  cli.ExactArgs("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
+			p.KeepStdoutPrivate()
 			name, err := newestSnapshot(p, args[0])
 			var data []byte
 			if err == nil {

@@ -81,6 +81,7 @@ func newCredentialAdd(p *cli.Program) *cobra.Command {
 				return cli.UsageFault(cmd, err)
 			}
 			c.Manages = managed
+			p.KeepStdoutPrivate()
 			if err := addCredential(name, c); err != nil {
 				return err
 			}

@@ -19,6 +19,7 @@ func newAdminLink(p *cli.Program) *cobra.Command {
 		if err := c.KeepNamedServer(); err != nil { // a link of another node opens only on that node's machine
 			return cli.UsageFault(c.Cmd, err)
 		}
+		p.KeepStdoutPrivate()
 		var made linkJSON
 		if err := c.Ask(ctx, &adminclient.Request{Path: "/session/link", Body: []byte{}, Timeout: adminclient.RequestTimeout}, adminclient.Decode(&made)); err != nil {
 			return err

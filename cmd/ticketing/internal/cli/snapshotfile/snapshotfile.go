@@ -52,6 +52,9 @@ func download(
 	ctx context.Context, p *cli.Program, c *admincli.Call, request *adminclient.Request, of admincli.Fields, saved time.Time,
 ) (Summary, error) {
 	name := c.Args[0]
+	if name == cli.StandardStream {
+		p.KeepStdoutPrivate()
+	}
 	if _, err := os.Stat(filepath.Dir(name)); err != nil {
 		return Summary{}, storeFault(err)
 	}
