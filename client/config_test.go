@@ -290,6 +290,14 @@ func TestErrorsSayWhatConnectedServerDidNotSend(t *testing.T) {
 	}
 }
 
+// Without its own CAs, a connection would trust all CAs of the system.
+func TestACAThatHasBecomeUnreadableFailsTheConnection(t *testing.T) {
+	settings := TLS{Mode: TLSCA, CAFile: filepath.Join(t.TempDir(), "deleted.pem")}
+	if _, err := settings.config(testAddr, func([]byte) {}); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("got %v, want the error of reading the file", err)
+	}
+}
+
 func TestWaitReadyOfAClosedBroker(t *testing.T) {
 	inLab(t, func(l *lab) {
 		b := l.broker()

@@ -95,6 +95,18 @@ func TestWebSocketOrigins(t *testing.T) {
 	}
 }
 
+// Browsers hide the response to a rejected WebSocket, so the console asks for the reason in a plain request.
+func TestAProbeLearnsWhyItsOriginIsRejected(t *testing.T) {
+	w := newTestServer(t, Config{})
+	cookie := w.signIn(Viewer)
+	for origin, want := range map[string]bool{"http://localhost:5280": false, "http://proxy.example": true} {
+		answer := w.ask("GET", "/who", "", withSession(cookie), withHeader(probeHeader, origin))
+		if got := strings.Contains(answer.Body.String(), "the server received the host"); got != want {
+			t.Errorf("%s: got status %d and %s", origin, answer.Code, answer.Body)
+		}
+	}
+}
+
 // A server with TLS rejects WebSockets from pages without TLS, because an attacker could have modified them.
 func TestWebSocketOriginsWithTLS(t *testing.T) {
 	w := newTestServer(t, Config{TLS: true, Hosts: []string{"locks.example"}})

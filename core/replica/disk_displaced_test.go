@@ -57,6 +57,25 @@ func TestStrandedServerKeepsItsStateUntilItsDirectoryIsBack(t *testing.T) {
 	})
 }
 
+// If a missing mount has come back, the admin must not be advised to restore a backup over its data.
+func TestADisplacedServerReportsWhetherOtherDataHasTakenItsPlace(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		dir, other := s.options[0].DataDir, s.copyData(0)
+		wantCovered := func(want bool) {
+			time.Sleep(2 * placeCheck)
+			synctest.Wait()
+			if got := s.nodes[0].Displacement(); got.Dir != dir || got.Covered != want {
+				s.t.Errorf("got %+v, want Covered to be %t", got, want)
+			}
+		}
+		time.Sleep(placeCheck / 3) // between two checks
+		s.must(os.Rename(dir, filepath.Join(s.t.TempDir(), "moved")))
+		wantCovered(false)
+		s.must(os.RemoveAll(dir), os.Rename(other, dir))
+		wantCovered(true)
+	})
+}
+
 func TestStrandedNodeSavesNoStateThatItsClusterHasPassed(t *testing.T) {
 	onSite(t, 3, func(s *site) {
 		leader, lost, other := s.roles()

@@ -53,6 +53,16 @@ func TestVolumeThatReturnsAfterItsCopyHasServedGrantsNoLockTwice(t *testing.T) {
 	}
 }
 
+// An empty node serves nothing, so it must not make its leader begin a life that replaces the one in its marker.
+func TestOnlyANodeWithDataCanUndoNewerData(t *testing.T) {
+	for hadState, want := range map[bool]uint64{false: 0, true: 7} {
+		r := &Replica{note: note{HadState: hadState}, marker: marker{Rank: 7}}
+		if got := r.undoneRank(); got != want {
+			t.Errorf("with data: %t: got the rank %d, want %d", hadState, got, want)
+		}
+	}
+}
+
 func TestCopyOfARunningServerIsOutdatedAfterItsStop(t *testing.T) {
 	onSite(t, 1, func(s *site) {
 		copied := s.copyData(0)

@@ -154,6 +154,27 @@ func TestRecoveryContinuesFromTheNewestLog(t *testing.T) {
 	})
 }
 
+// Only the survivor that begins a recovery may forget its torn tail. The others must first catch up with a leader.
+func TestASurvivorThatJoinsARecoveryKeepsItsTornTail(t *testing.T) {
+	inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
+		n := m.leader(t)
+		n.end(t)
+		store := raft.NewInmemStore()
+		rec := &recovery{plan: &plan{}, log: store, stable: store}
+		for want, entries := range map[Tail][]*raft.Log{
+			TailTorn:   rec.placeholder(termJump),
+			TailIntact: rec.entries(termJump, false),
+		} {
+			if err := n.updateNote(func(n *note) { n.Tail = TailTorn }); err != nil {
+				t.Fatal(err)
+			}
+			if err := n.finishPlan(rec, entries, nil); err != nil || n.tail() != want {
+				t.Errorf("%d entries: got the tail %q and %v, want %q", len(entries), n.tail(), err, want)
+			}
+		}
+	})
+}
+
 func TestRecoveryFromANonVoter(t *testing.T) {
 	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
 		left := []*meshNode{m.others(m.leader(t))[0], m.start(t, meshMember("d"), nil, nil)}

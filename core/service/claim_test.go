@@ -89,6 +89,25 @@ func TestResentClaimDoesNotWaitBehindItsOwnMinimum(t *testing.T) {
 	})
 }
 
+// Behind that waiter, the holder would wait for its own lease to expire.
+func TestResentClaimStaysAheadOfAnOlderWaiterThatReturns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		w.open().claim(1, 1, tryOnce)
+		w.commitAll()
+		waiter := w.open()
+		waiter.claim(2, 1, waitADay)
+		stamp := waiter.take()[0].Ext.Stamp
+
+		w.open().acquire(7, "other", 0, time.Minute) // the next attempts wait for this entry
+		again := w.open()
+		again.claim(1, 2, tryOnce)
+		w.open().claim(2, 2, wire.Fields{Wait: time.Hour, Stamp: stamp})
+		w.commitAll()
+		again.want("0s A k owner=12 token=1")
+	})
+}
+
 func TestWaitersKeepTheirOrderThroughAFailOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newLeader(t, DefaultLimits(), nil)

@@ -34,6 +34,16 @@ func testPgxMistakes(t *testing.T, db *sql.DB, dsn string) {
 		t.Errorf("after the commit: got %v", err)
 	}
 
+	// A caller that ignores a rejection must not believe that its transaction was stored.
+	must(f.Migrate(ctx))
+	must(f.OneOfMany(ctx, ticket{"pgx-stale", 2}, noWork))
+	tx, err = conn.Begin(ctx)
+	must(err)
+	staleErr := f.Protect(ctx, fence.Pgx(tx), ticket{"pgx-stale", 1})
+	if commitErr := tx.Commit(ctx); !errors.Is(staleErr, fence.ErrStale) || commitErr == nil {
+		t.Errorf("with a stale token: check: %v; commit: %v", staleErr, commitErr)
+	}
+
 	// While rows are open, the fence can't even send a rollback.
 	tx, err = conn.Begin(ctx)
 	must(err)
@@ -49,6 +59,10 @@ func testPgxMistakes(t *testing.T, db *sql.DB, dsn string) {
 }
 
 func testGORMWithoutTransaction(t *testing.T, db *sql.DB) {
+	err := fence.PostgreSQL(db).Protect(t.Context(), fence.GORM(new(gorm.DB)), ticket{"gorm", 1})
+	if !errors.Is(err, fence.ErrNoTransaction) {
+		t.Errorf("without a connection: got %v", err)
+	}
 	for _, prepare := range []bool{false, true} {
 		orm, err := gorm.Open(postgres.New(postgres.Config{Conn: db}), &gorm.Config{PrepareStmt: prepare})
 		if err != nil {
