@@ -29,13 +29,16 @@ func slowSuites(packages []goPackage) (suites []suite) {
 	return append(suites, rustSuite, simulationSuite)
 }
 
+// manyAtOnce are the slow suites that, like those of the commands, run more tests at once than there are processors.
+var manyAtOnce = []string{browserSuite, casesSuite, mistakesSuite, "internal/test/pythontest", "dashboards"}
+
 // slowSuite returns a suite that runs these tests of one package.
 func slowSuite(part, dir string, tests []string) suite {
 	command := goTest("-tags=e2e")
 	switch {
 	case part == timingPart:
 		command = append(command, fmt.Sprint("-parallel=", timingTestsAtOnce))
-	case strings.HasPrefix(dir, "cmd/ticketing"), dir == browserSuite, dir == casesSuite, dir == mistakesSuite, dir == "dashboards":
+	case strings.HasPrefix(dir, "cmd/ticketing"), slices.Contains(manyAtOnce, dir):
 		command = append(command, fmt.Sprint("-parallel=", atOnce))
 	}
 	s := newSuite(part, dir, dir, command)
@@ -115,8 +118,10 @@ const (
 )
 
 func (s suite) share() int {
+	isOneLanguage := func(v string) bool { return strings.HasPrefix(v, "LANGUAGES=") && !strings.Contains(v, ",") }
+	startsInBursts := s.dir == browserSuite || s.dir == casesSuite && !slices.ContainsFunc(s.env, isOneLanguage)
 	switch {
-	case s.part == timingPart && (s.dir == casesSuite || s.dir == browserSuite): // their programs start in bursts
+	case s.part == timingPart && startsInBursts:
 		return wholeLane
 	case s.part == timingPart:
 		return halfProcessor
@@ -148,7 +153,7 @@ var needs = map[string]string{
 	"internal/test/nodetest":   "npm, git",
 	"internal/test/pythontest": "python3-venv, git, openssl, gcc, PostgreSQL, MariaDB, libmariadb-dev",
 	"internal/test/recipetest": "PostgreSQL, redis-server, python3-venv, a JDK, Maven, npm",
-	"internal/test/released":   "the git history, python3, a JDK, Maven",
+	"internal/test/released":   "the git history, python3, a JDK, Maven, unshare, nsenter, ip",
 	"web":                      "Node 22",
 	"web/browser":              "chromium-headless-shell or chromium, npm, nginx",
 }
