@@ -31,8 +31,8 @@ func aliveIn(dir string) aliveInDir {
 func (f aliveInDir) Read() ([]byte, error) {
 	hidden, record := readAliveRecord(f.hidden), readAliveRecord(f.inLog)
 	applied := max(hidden.Applied, record.Applied)
-	olderVersionRan := hidden.Format != 0 && hidden.Applied == 0 && hidden.At.After(record.At)
-	if record.Format == 0 || olderVersionRan { // version 0.11.0 writes only the hidden file, and no index
+	olderVersionRan := hidden.Format != 0 && hidden.Minor == 0 // it writes only the hidden file
+	if record.Format == 0 || olderVersionRan {
 		record = hidden
 	}
 	record.Applied = applied

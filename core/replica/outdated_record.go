@@ -27,6 +27,7 @@ import (
 
 const (
 	aliveFormat = 1
+	aliveMinor  = 1
 	// aliveSize is the length to which the file is padded, so that it is overwritten in place, even on a full disk.
 	aliveSize = 400
 	// aliveInterval is the time between two signs of life.
@@ -43,6 +44,8 @@ const (
 type aliveRecord struct {
 	// Format is 0 if the file is missing or invalid.
 	Format int `json:"format"`
+	// Minor is 0 if version 0.11.0 wrote the record.
+	Minor int `json:"minor,omitempty"`
 	// At is the last sign of life. It stands still during a doubt.
 	At time.Time `json:"alive_at"`
 	// Term is raft's term when the record was written.
@@ -220,7 +223,7 @@ func (r *Replica) storeAlive(isRunning bool) error {
 		if isDue && !a.InDoubt {
 			a.At = now
 		}
-		a.Running = isRunning
+		a.Minor, a.Running = aliveMinor, isRunning
 	})
 	// These alone aren't worth a write, which would compete with those of an election or of the log.
 	r.alive.stored.Term, r.alive.stored.Applied = next.Term, next.Applied

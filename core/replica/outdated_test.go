@@ -266,7 +266,7 @@ func TestRecordAfterARollbackToAnOlderVersion(t *testing.T) {
 
 func TestAliveRecordHasAFixedSizeAndAChecksum(t *testing.T) {
 	latest := time.Date(9999, 1, 1, 0, 0, 0, 1, time.UTC)
-	want := aliveRecord{aliveFormat, latest, 1<<64 - 1, 1<<64 - 1, true, true, 1<<63 - 1, latest}
+	want := aliveRecord{aliveFormat, aliveMinor, latest, 1<<64 - 1, 1<<64 - 1, true, true, 1<<63 - 1, latest}
 	data := want.encode()
 	if got := decodeAliveRecord(data); got != want || len(data) != aliveSize {
 		t.Errorf("got %+v from %d bytes", got, len(data))
