@@ -89,9 +89,10 @@ func TestHealth(t *testing.T) {
 
 func TestAClusterThatWaitsForAFounderNamesTheWayOut(t *testing.T) {
 	s := apitypes.Stats{Node: apitypes.Node{Clustered: true, Why: "any words", WhyCode: replica.ReasonAbsentMember}}
-	got := healthOf(&s, []apitypes.Member{{Health: apitypes.Healthy}, {Health: apitypes.Healthy}, {Health: apitypes.Unreachable}}, 0).Problems[0]
-	if !strings.Contains(got.Hint, "ticketing recover") {
-		t.Errorf("got the hint %q", got.Hint)
+	members := []apitypes.Member{{ID: "b", Health: apitypes.Behind}, {ID: "c", Health: apitypes.Unreachable}}
+	got := healthOf(&s, members, 0).Problems
+	if len(got) != 1 || !strings.Contains(got[0].Hint, "ticketing recover") {
+		t.Errorf("got %+v", got)
 	}
 }
 

@@ -277,7 +277,8 @@ func quorumAnswered(answers []answer) bool {
 				voters++
 			}
 		}
-		return leader.status.Role == Leader && leader.status.Ready && 2*voters > len(leader.status.Voters)
+		isCurrent := leader.status.Ready || leader.status.ReasonCode == ReasonAbsentMember
+		return leader.status.Role == Leader && isCurrent && 2*voters > len(leader.status.Voters)
 	})
 }
 

@@ -28,12 +28,12 @@ func (r *Replica) hasServed() bool {
 // hasLostData returns Status.LostData. The caller holds r.mu.
 func (r *Replica) hasLostData() bool { return r.storage != HasState && r.founding.reportsLoss() }
 
-// noticeLoss records the loss if this empty node has served.
+// noticeLoss records the loss if this empty node has served, and the tokens that it has skipped in any case.
 func (r *Replica) noticeLoss() {
-	if !r.hasServed() {
-		return
+	var f Founding
+	if r.hasServed() {
+		f = Founding{LostAt: time.Duration(max(1, r.wallClock().UnixNano())), Skipped: r.currentMarker().Skipped}
 	}
-	f := Founding{LostAt: time.Duration(max(1, r.wallClock().UnixNano())), Skipped: r.currentMarker().Skipped}
 	if granted := r.hints.granted.value.Load(); granted != nil {
 		f.Skipped = max(f.Skipped, *granted)
 	}

@@ -3,25 +3,23 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// A new cluster, and the data of an old version, are below lock.BaseLevel. Their leader raises the level before it serves.
+// A new cluster, and an old version's data, are below lock.BaseLevel. Their leader raises the level before it serves.
 //
 // Invariant: no node serves below lock.BaseLevel, or without an identity. Both come with the entry that starts an epoch.
 //
 // Invariant: that entry follows one round of requests in which every member has answered, also those without a vote.
-// So the first identity knows all members, and none of them has another identity already.
+// So the first identity knows all members, and the leader learns one that a member has already.
 
 // absentMemberAdvice is the way out of that wait.
-const absentMemberAdvice = `Start the missing node. If it is lost for good, stop the others and run "ticketing recover" on them`
-
-// errLostIdentity means that only a member has the identity, because the others have lost the entry with it.
-// They learn it from that member's next request for a vote.
-var errLostIdentity = errors.New("it has the cluster's identity, which the leader lacks")
+const absentMemberAdvice = "Start the missing node. " +
+	`If it is lost for good, stop the others and run "ticketing recover" on them`
 
 // hasBaseLevel reports whether the applied entries allow the cluster to serve.
 func (r *Replica) hasBaseLevel() bool {
@@ -77,19 +75,20 @@ func (ri *raftInstance) awaitAllMembers() ([]answer, error) {
 	for {
 		answers := ri.r.askAll(ri.otherMembers())
 		var obstacles []string
-		mayStay := true
 		for _, a := range answers {
 			ri.r.recordAnswer(a, 0)
+			if err := ri.failOn(ri.r.learnLostIdentity(a)); err != nil {
+				return nil, err
+			}
 			err := ri.checkPresent(a)
 			if err != nil {
 				obstacles = append(obstacles, fmt.Sprintf("%s: %v", a.member.ID, err))
 			}
-			mayStay = mayStay && !errors.Is(err, errLostIdentity)
 		}
 		if len(obstacles) == 0 {
 			return answers, nil
 		}
-		if mayStay { // another leader would have to wait too
+		if !anotherVoterReachesAll(answers) { // otherwise this leader gives way
 			ri.progressed()
 		}
 
@@ -105,19 +104,32 @@ func (ri *raftInstance) awaitAllMembers() ([]answer, error) {
 	}
 }
 
+// anotherVoterReachesAll reports whether only this node lacks a connection.
+func anotherVoterReachesAll(answers []answer) bool {
+	lacksAnswer := slices.ContainsFunc(answers, func(a answer) bool { return a.err != nil })
+	return lacksAnswer && slices.ContainsFunc(answers, func(a answer) bool {
+		return a.status.Role == Follower && len(a.status.Unreachable) == 0
+	})
+}
+
+// learnLostIdentity takes the identity of a member, if the others have lost the entry with it. A second identity would
+// shut that member out.
+func (r *Replica) learnLostIdentity(a answer) error {
+	theirs, own := a.status.Introduction, r.Introduction()
+	if a.err != nil || own.Life != 0 || !theirs.continues(own) {
+		return nil
+	}
+	return r.learnLineage(theirs.Lineage)
+}
+
 // checkPresent returns an error unless a member's answer allows the base level.
 func (ri *raftInstance) checkPresent(a answer) error {
-	theirs := a.status.Introduction
 	switch {
 	case a.err != nil:
 		return a.err
 	case a.status.Supports < lock.BaseLevel:
 		return checkSupport(a.member.ID, a.status.Supports, lock.BaseLevel)
-	case ri.r.Identity() != lock.Identity{}:
-		return nil
-	case theirs.Identity != lock.Identity{}: // a second identity would shut this member out
-		return errLostIdentity
-	case ri.firstID(theirs) == 0:
+	case ri.r.Identity() == lock.Identity{} && ri.firstID(a.status.Introduction) == 0:
 		return errors.New("it has not joined the cluster yet")
 	}
 	return nil
@@ -125,7 +137,7 @@ func (ri *raftInstance) checkPresent(a answer) error {
 
 // absenceReason returns the Status.Reason of a leader that waits for members.
 func (r *Replica) absenceReason(obstacles []string) string {
-	subject := "the data of an older version is not upgraded yet"
+	subject := fmt.Sprintf("the data is not at feature level %d yet", lock.BaseLevel)
 	if r.isNewCluster() {
 		subject = "cluster not started yet"
 	}

@@ -1,6 +1,9 @@
 package replica
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -71,7 +74,8 @@ func wantBaseLevel(t *testing.T, m *mesh, nodes ...*meshNode) lock.Identity {
 	return want
 }
 
-// wantWaitFor expects that the nodes keep naming an absent member, without a new election or entry. It returns their leader.
+// wantWaitFor expects that the nodes keep naming an absent member, without a new election or entry.
+// It returns their leader.
 func wantWaitFor(t *testing.T, m *mesh, absent string, nodes ...*meshNode) (leader *meshNode) {
 	t.Helper()
 	m.run(10 * time.Second)
@@ -199,10 +203,68 @@ func TestLeaderMakesNoSecondIdentity(t *testing.T) {
 		wantWaitFor(t, m, "c", m.nodes[:2]...)
 
 		m.reboot(t, c)
-		m.run(5 * time.Minute) // the leaders give way until c asks for a vote
 		if got := wantBaseLevel(t, m, m.nodes...); got != lost.Identity {
 			t.Errorf("got the identity %v, want %v", got, lost.Identity)
 		}
+	})
+}
+
+func TestLeaderTakesAnIdentityThatOnlyAMemberWithoutAVoteHas(t *testing.T) {
+	d := meshMember("d")
+	server := raft.Server{ID: "d", Address: raft.ServerAddress(d.Raft), Suffrage: raft.Nonvoter}
+	inOldMesh(t, 3, func(t *testing.T, m *mesh) {
+		const directory = 7
+		voters, directories := m.nodes, []uint64{directory}
+		for _, n := range voters {
+			directories = append(directories, n.Introduction().Directory)
+		}
+		lost := firstLife(directories)
+		m.start(t, d, voters[0].opts.Members, func(o *Options) {
+			stores, err := o.Stores()
+			noError(t, err)
+			noError(t, stores.Log.StoreLogs(oldLog(o.Members, server)[:1]))
+			noError(t, stores.Stable.SetUint64(raftTermKey, 2))
+			noError(t, note{NodeID: "d", HadState: true, Directory: directory, Lineage: lost}.write(o.Notes))
+		})
+		m.reboot(t, voters...)
+		if got := wantBaseLevel(t, m, m.nodes...); got != lost.Identity {
+			t.Errorf("got the identity %v, want %v", got, lost.Identity)
+		}
+	}, server)
+}
+
+func TestRecoveryWithoutAFounderSkipsTheTokensOfDiscardedData(t *testing.T) {
+	const skipped = lock.UnknownSkipped + 2*lock.TokenJump
+	inEmptyMesh(t, func(t *testing.T, m *mesh) {
+		members := []Member{meshMember("a"), meshMember("b"), meshMember("c")}
+		for i, who := range members {
+			dir := t.TempDir()
+			noError(t, os.WriteFile(filepath.Join(dir, grantedFile), fmt.Appendln(nil, uint64(skipped)), 0o600))
+			m.start(t, who, members, func(o *Options) {
+				open := o.Stores
+				o.Stores = func() (*Stores, error) {
+					m.mu.Lock()
+					defer m.mu.Unlock()
+					noError(t, m.nodes[i].hints.load(dir))
+					return open()
+				}
+				o.Timers.Grace = time.Second
+			})
+		}
+		for m.nodes[0].Status().Last == 0 && m.nodes[1].Status().Last == 0 {
+			m.run(time.Millisecond)
+		}
+		m.nodes[2].end(t)
+		survivors := m.nodes[:2]
+		wantWaitFor(t, m, "c", survivors...)
+
+		planRecovery(t, survivors, false, survivors...)
+		m.reboot(t, survivors...)
+		m.leader(t).view(func(state *lock.Machine) {
+			if state.Skipped() < skipped {
+				t.Errorf("got %d skipped tokens, after %d", state.Skipped(), uint64(skipped))
+			}
+		})
 	})
 }
 

@@ -90,7 +90,7 @@ func (ri *raftInstance) followMove() {
 	state.agreed.Store(&agreed)
 	defer state.agreed.Store(nil)
 	for len(ri.unstored(agreed)) > 0 {
-		if ri.owesMovedLife() {
+		if ri.owesMovedLife() && ri.r.hasBaseLevel() {
 			ri.leadership.endEpoch() // only a new epoch begins that life, and this node may serve already
 		}
 		err := ri.storeMoves(agreed)

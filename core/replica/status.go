@@ -272,6 +272,8 @@ func (ri *raftInstance) describe(st *Status) {
 			st.ReasonCode = ReasonSlowElection
 			st.Reason += "; the election is waiting for a slow disk on " + strings.Join(slow, ", ")
 		}
+	case st.Introduction.Life == 0:
+		st.Reason = "the leader has not started the cluster yet"
 	case ri.fsm.restoring.Load():
 		st.Reason = "a restore is in progress"
 	case st.Leader.Client == "":

@@ -28,7 +28,7 @@ func (s *Server) healthOfNodes() apitypes.Health {
 			hint, topic = emptyVoterHint(s.State.ID, true), explain.NodeDown
 		}
 		h.AddProblemf(apitypes.StateUnavailable, causeUnavailable, topic, hint, "%s", message)
-		if s.State.Role == replica.Waiting {
+		if s.State.Role == replica.Waiting || s.State.ReasonCode == replica.ReasonAbsentMember {
 			return h // the message names the members that are missing
 		}
 	}
@@ -161,7 +161,8 @@ const waitingHint = "A new or recovered cluster starts when all its members run 
 	"To add this node to a running cluster: ticketing members add"
 
 const absentMemberHint = "Start the missing node, and check its mount and its network. " +
-	"If it is lost for good, stop the others and run ticketing recover on them."
+	"If it has a new address, restart all nodes with the new cluster.members. " +
+	"If it is lost for good or has lost its data, stop the others and run ticketing recover on them."
 
 const startingHint = "Wait. It continues by itself when it has read its log."
 
