@@ -57,7 +57,7 @@ func (d desk) wantStart(dir, listen string, waits bool) {
 	d.t.Helper()
 	d.configure(&d.options[0], dir, listen)
 	d.boot(0)
-	d.run(3 * time.Second)
+	d.mesh.run(3 * time.Second)
 	st := d.nodes[0].Status()
 	if isWaiting := st.Delayed || st.GracePeriod > 0; isWaiting != waits || !waits && !st.Ready {
 		d.t.Fatalf("%s at %s: want a wait: %t, got %+v", dir, listen, waits, st)
