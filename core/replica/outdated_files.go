@@ -27,15 +27,18 @@ func aliveIn(dir string) aliveInDir {
 	}
 }
 
-// Read returns the record that belongs to the log, with the highest index of both files.
+// Read returns the record that belongs to the log, with the highest index and the longest lease of both files.
 func (f aliveInDir) Read() ([]byte, error) {
 	hidden, record := readAliveRecord(f.hidden), readAliveRecord(f.inLog)
-	applied := max(hidden.Applied, record.Applied)
+	applied, longest := max(hidden.Applied, record.Applied), max(hidden.Longest, record.Longest)
 	olderVersionRan := hidden.Format != 0 && hidden.Minor == 0 // it writes only the hidden file
 	if record.Format == 0 || olderVersionRan {
 		record = hidden
 	}
 	record.Applied = applied
+	if record.Longest > 0 { // otherwise it is unknown
+		record.Longest = longest
+	}
 	return record.encode(), nil
 }
 

@@ -76,6 +76,25 @@ func TestPartOfACopyGetsAGracePeriod(t *testing.T) {
 	}
 }
 
+func TestPartOfACopyWaitsForALongerLeaseThanItHasSeen(t *testing.T) {
+	withAgingServer(t, func(s *agingServer) {
+		s.order(lock.KindRelease, s.order(lock.KindGrant, 0).Token)
+		time.Sleep(2 * aliveCheck)
+		synctest.Wait()
+		copied := t.TempDir()
+		noError(t, os.CopyFS(copied, os.DirFS(s.options.DataDir)))
+
+		time.Sleep(longOutage)
+		grant := lock.Command{Kind: lock.KindGrant, Key: "long", Owner: 1, Lease: 3 * sampleLease}
+		s.service.ProposeCommand(grant, func(lock.Result, error) {})
+		time.Sleep(2 * aliveCheck)
+		s.crash()
+		putBack(t, copied, s.options.DataDir, "", true)
+		s.start()
+		s.wantGrace(grant.Lease)
+	})
+}
+
 func TestSignOfLifeFromAfterARollbackOfTheVersionCounts(t *testing.T) {
 	withAgingServer(t, func(s *agingServer) {
 		s.order(lock.KindGrant, 0)

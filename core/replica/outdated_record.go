@@ -40,7 +40,7 @@ const (
 	leaseLearningTime = 8 * 24 * time.Hour
 )
 
-// aliveRecord is the content of aliveFile.
+// aliveRecord is a sign of life. outdated_files.go stores it.
 type aliveRecord struct {
 	// Format is 0 if the file is missing or invalid.
 	Format int `json:"format"`
@@ -231,7 +231,7 @@ func (r *Replica) storeAlive(isRunning bool) error {
 		return nil
 	}
 	if err := r.opts.Alive.Write(next.encode()); err != nil {
-		return fmt.Errorf("write %s: %w", aliveFile, err)
+		return fmt.Errorf("write the sign of life: %w", err)
 	}
 	r.alive.stored = next
 	return nil
