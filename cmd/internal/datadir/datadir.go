@@ -20,8 +20,10 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/revision"
@@ -51,6 +53,49 @@ type Default struct {
 
 // Find returns the place for a valid listen address. It changes nothing on disk.
 func Find(ctx context.Context, listen string, env func(string) (string, bool)) (*Default, error) {
+	return find(ctx, listen, env, chooseByData)
+}
+
+// chooser picks one of several places whose clients can reach an address.
+type chooser func(dirs []string) (string, error)
+
+// chooseByData is for a server that continues the data of its place. Other places may have only a marker.
+func chooseByData(dirs []string) (string, error) {
+	data := dataIn(dirs)
+	switch len(data) {
+	case 0:
+		return chooseLastUsed(dirs)
+	case 1:
+		return filepath.Dir(data[0]), nil
+	}
+	return "", fmt.Errorf("the clients of several earlier servers can reach this address; "+
+		"when the locks of the others have expired, pass one of these as --data-dir: %s", strings.Join(data, ", "))
+}
+
+// chooseLastUsed returns the place whose marker was written last.
+func chooseLastUsed(dirs []string) (string, error) {
+	written := func(dir string) time.Time {
+		info, err := os.Stat(filepath.Join(dir, revision.ServedFile))
+		if err != nil {
+			return time.Time{}
+		}
+		return info.ModTime()
+	}
+	return slices.MaxFunc(dirs, func(a, b string) int { return written(a).Compare(written(b)) }), nil
+}
+
+// dataIn returns the data directories that exist in some places.
+func dataIn(dirs []string) (data []string) {
+	for _, dir := range dirs {
+		path := filepath.Join(dir, dataDir)
+		if _, err := os.Lstat(path); err == nil {
+			data = append(data, path)
+		}
+	}
+	return data
+}
+
+func find(ctx context.Context, listen string, env func(string) (string, bool), choose chooser) (*Default, error) {
 	if dir, _ := env(config.ContainerEnv); dir != "" {
 		return &Default{Place: config.Place{DataDir: dir}}, nil
 	}
@@ -72,7 +117,7 @@ func Find(ctx context.Context, listen string, env func(string) (string, bool)) (
 	if err != nil {
 		return nil, err
 	}
-	d, err := findAmong(servers, hosts, port)
+	d, err := findAmong(servers, hosts, port, choose)
 	if err != nil {
 		return nil, err
 	}
@@ -84,11 +129,11 @@ func Find(ctx context.Context, listen string, env func(string) (string, bool)) (
 // OpenBeside finds and opens the place of a server that has its own data directory, for the sake of the marker file.
 // It returns a zero Place for port 0 and in a container, which have no lasting marker.
 func OpenBeside(ctx context.Context, ownDir, listen string, env func(string) (string, bool)) (config.Place, error) {
-	d, err := Find(ctx, listen, env)
+	d, err := find(ctx, listen, env, chooseLastUsed)
 	if err != nil || d.Temporary || d.Marker == "" {
 		return config.Place{}, err
 	}
-	if isInside(d.Marker, ownDir) { // it would be lost with the data, and the server refuses a directory with other files
+	if isInside(d.Marker, ownDir) { // it would be lost with the data
 		return config.Place{}, errors.New("the state directory is inside the data directory")
 	}
 	if _, err := d.Open(); err != nil { // only a temporary place needs to be closed
@@ -103,7 +148,7 @@ func isInside(path, dir string) bool {
 	return err == nil && filepath.IsLocal(relative)
 }
 
-func findAmong(servers string, hosts []string, port int) (*Default, error) {
+func findAmong(servers string, hosts []string, port int, choose chooser) (*Default, error) {
 	entries, err := os.ReadDir(servers)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("cannot use the state directory: %w; %s", err, ChooseAnother)
@@ -122,22 +167,22 @@ func findAmong(servers string, hosts []string, port int) (*Default, error) {
 			return nil, fmt.Errorf("cannot use the state directory: %w; %s", err, ChooseAnother)
 		}
 		if overlap(hosts, append(recorded, first)) {
-			own = append(own, filepath.Join(dir, dataDir))
+			own = append(own, dir)
 		} else {
-			neighbors = append(neighbors, filepath.Join(dir, dataDir))
+			neighbors = append(neighbors, dir)
 		}
 	}
 
-	switch len(own) {
-	case 0:
+	if len(own) == 0 {
 		d := placeIn(filepath.Join(servers, hosts[0]+suffix), hosts)
-		d.Neighbors = neighbors
+		d.Neighbors = dataIn(neighbors)
 		return d, nil
-	case 1:
-		return placeIn(filepath.Dir(own[0]), hosts), nil
 	}
-	return nil, fmt.Errorf("the clients of several earlier servers can reach this address; "+
-		"when the locks of the others have expired, pass one of these as --data-dir: %s", strings.Join(own, ", "))
+	dir, err := choose(own)
+	if err != nil {
+		return nil, err
+	}
+	return placeIn(dir, hosts), nil
 }
 
 func placeIn(dir string, hosts []string) *Default {

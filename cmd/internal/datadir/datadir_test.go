@@ -55,6 +55,7 @@ func TestServersWithTheSameClientsShareAPlace(t *testing.T) {
 func TestServersThatCanRunSideBySideStayApart(t *testing.T) {
 	home := t.TempDir()
 	first, _ := open(t, home, "127.0.0.1:7")
+	storeData(t, first)
 	otherPort, _ := open(t, home, "127.0.0.1:17")
 	otherHost, _ := open(t, home, "127.0.0.2:7")
 	if otherPort.DataDir == first.DataDir || otherPort.Neighbors != nil {
@@ -64,9 +65,43 @@ func TestServersThatCanRunSideBySideStayApart(t *testing.T) {
 		t.Errorf("another host: got %+v", otherHost)
 	}
 
+	storeData(t, otherHost)
 	_, err := Find(t.Context(), ":7", only("HOME", home))
 	if err == nil || !strings.Contains(err.Error(), first.DataDir+", "+otherHost.DataDir) {
 		t.Errorf("a server with the clients of both: got %v", err)
+	}
+}
+
+func storeData(t *testing.T, d *Default) {
+	if err := os.Mkdir(d.DataDir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestServerOnAllInterfacesChoosesAmongPlacesWithoutData(t *testing.T) {
+	home := t.TempDir()
+	last, _ := open(t, home, "127.0.0.2:7")
+	earlier, _ := open(t, home, "127.0.0.1:7")
+	if err := os.Chtimes(earlier.Marker, time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+		t.Fatal(err)
+	}
+	if earlier.Neighbors != nil {
+		t.Errorf("got the neighbors %q, which have no data", earlier.Neighbors)
+	}
+	want := func(place *Default) {
+		t.Helper()
+		if d, err := Find(t.Context(), ":7", only("HOME", home)); err != nil || d.Marker != place.Marker {
+			t.Errorf("got %+v, %v; want %s", d, err, place.Marker)
+		}
+	}
+	want(last)
+	storeData(t, earlier)
+	want(earlier)
+
+	storeData(t, last)
+	place, err := OpenBeside(t.Context(), t.TempDir(), ":7", only("HOME", home))
+	if err != nil || place.Marker != last.Marker {
+		t.Errorf("with its own directory: got %+v, %v", place, err)
 	}
 }
 

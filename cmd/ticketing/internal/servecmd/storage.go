@@ -75,7 +75,7 @@ func (s *storage) markAddress(ctx context.Context, cfg *config.Config, file stri
 	if err != nil {
 		reason, _, _ := strings.Cut(err.Error(), "; ") // the advice after it is for the default directory
 		log.Warn("this server has no marker file, so it won't notice if its data directory is lost or changed; "+
-			"set XDG_STATE_HOME to a writable directory outside the data directory", "error", reason)
+			"set XDG_STATE_HOME, or systemd's StateDirectory, to a writable directory outside the data directory", "error", reason)
 	}
 }
 
