@@ -60,7 +60,7 @@ const (
 	KindCool Kind = 11
 	// KindOverdue ends the cooldowns and pauses whose wall-clock end has passed.
 	KindOverdue Kind = 12
-	// KindStart is KindClaim for the run of a job.
+	// KindStart is KindClaim for the run of a job. Like KindShare and KindRun, it comes only from earlier versions.
 	KindStart Kind = 13
 	// KindFinish is KindCool with a report.
 	KindFinish Kind = 14

@@ -39,7 +39,7 @@ type Alerts struct {
 	AlertAfter uint32        // failures alert once this many periods in a row have one
 }
 
-// NeedsScheduleLevel reports whether only KindRun and KindAsk can carry the schedule.
+// NeedsScheduleLevel reports whether KindStart, KindShare and KindAwait can't carry the schedule.
 func (s *Schedule) NeedsScheduleLevel() bool {
 	return s.Plan.ID != 0 || s.Chosen || s.Again || s.NoOverdue
 }

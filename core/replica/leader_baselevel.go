@@ -12,7 +12,7 @@ import (
 
 // A new cluster, and an old version's data, are below lock.BaseLevel. Their leader raises the level before it serves.
 //
-// Invariant: no node serves below lock.BaseLevel, or without an identity. Both come with the entry that starts an epoch.
+// Invariant: no node serves below lock.BaseLevel, or without an identity. Both come with the entry of an epoch.
 //
 // Invariant: that entry follows one round of requests in which every member has answered, also those without a vote.
 // So the first identity knows all members, and the leader learns one that a member has already.
@@ -96,7 +96,8 @@ func (ri *raftInstance) awaitAllMembers() ([]answer, error) {
 		ri.absentMembers.Store(&reason)
 		if time.Since(reminded) >= askReminder {
 			reminded = time.Now()
-			ri.r.log.Warn("no locks are granted until all members answer", "reason", reason, "advice", absentMemberAdvice)
+			ri.r.log.Warn("no locks are granted until all members answer",
+				"reason", reason, "advice", absentMemberAdvice)
 		}
 		if err := ri.pauseAsLeader(askPause); err != nil {
 			return nil, err

@@ -11,8 +11,8 @@ import (
 // it waits if its data is not what the address served last. Developers and test suites change directories all the time,
 // so each record also says whether its server may have left a lock behind.
 //
-// Invariant: the word of an idle server never ends a wait that the default directory's own record demands. A failed
-// write can leave that word standing, and must not make the default directory less safe.
+// Invariant: a record of an idle stop never ends a wait that the default directory's own record demands. A failed
+// write can leave that record standing, and must not make the default directory less safe.
 
 // serverState is what a server has last recorded about itself in the marker file of an address.
 type serverState string
