@@ -62,7 +62,8 @@ func (r *Replica) followLastServer() {
 	for _, last := range predecessors {
 		areIdle = areIdle && last.State == stateIdle
 		// Ranks follow the clock, so data that has just served at another address has a higher one. A directory that
-		// was only moved has the same. Without a state, 0.11.0 may have served this data here since, and left no record.
+		// was only moved has the same. Without a state, 0.11.0 may have served this data here since, and left no
+		// record.
 		isOtherData := last.DataDir != file.Server.DataDir && last.Marker.Rank != rank
 		if isOtherData && last.State != "" && r.note.HadState {
 			r.marker.Rank = max(r.marker.Rank, rank+1)
@@ -81,7 +82,8 @@ func (r *Replica) followLastServer() {
 func (rs markerRecords) predecessorsOf(server markerfile.Server) (last []markerRecord) {
 	for _, record := range rs.Servers {
 		if server.SharesClients(record.Server) {
-			last = slices.DeleteFunc(last, func(earlier markerRecord) bool { return record.SharesClients(earlier.Server) })
+			isReplaced := func(earlier markerRecord) bool { return record.SharesClients(earlier.Server) }
+			last = slices.DeleteFunc(last, isReplaced)
 			last = append(last, record)
 		}
 	}
