@@ -204,7 +204,7 @@ func (r Refusal) Final() bool { return r >= RefusedDenied }
 
 var refusalNames = [...]string{
 	RefusedAcquires: "acquires", RefusedKeys: "keys", RefusedWaiters: "waiters", RefusedKeyWaiters: "key_waiters",
-	RefusedDraining: "draining", RefusedGracePeriod: "grace_period", RefusedNotProposed: "not_proposed", RefusedDropped: wire.CodeDropped,
+	RefusedDraining: "draining", RefusedGracePeriod: wire.CodeGracePeriod, RefusedNotProposed: "not_proposed", RefusedDropped: wire.CodeDropped,
 	RefusedCrowded: wire.CodeCrowded, RefusedDenied: wire.CodeDenied, RefusedLockQuota: "lock_quota", RefusedWaiterQuota: "waiter_quota",
 	RefusedZone: wire.CodeZone, RefusedClock: wire.CodeClock, RefusedJobs: wire.CodeJobsFull, RefusedInMemory: wire.CodeInMemory,
 	RefusedSchedule: wire.CodeSchedule, RefusedTakeover: wire.CodeNoTakeover, RefusedLevel: wire.CodeLevel,

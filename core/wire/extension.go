@@ -42,6 +42,8 @@ const (
 	MaxLongWait = 365 * 24 * time.Hour
 	// MaxCooldown is the longest cooldown and the longest minimum.
 	MaxCooldown = 7 * 24 * time.Hour
+	// MaxReserve is the longest time for which one renewal can reserve a lock.
+	MaxReserve = 7 * 24 * time.Hour
 	// MaxMessage is the longest code or message of a reply in bytes.
 	MaxMessage = 256
 	// MaxTraceState is the longest TraceState in bytes.
@@ -107,6 +109,13 @@ const CodeLost = "lost"
 // CodeForced replaces CodeLost if an admin has released the grant, or is waiting for its holder to do so.
 const CodeForced = "forced"
 
+// CodeGracePeriod is the code of OpBusy during a grace period. It replaces CodeLost if the server refuses a renewal
+// only because its data may be outdated.
+const CodeGracePeriod = "grace_period"
+
+// CodeLate is the code of a release's confirmation if the lease had expired, and only the run's result was recorded.
+const CodeLate = "late"
+
 // Claim is the random secret that makes an acquire safe to send again.
 type Claim [16]byte
 
@@ -161,6 +170,9 @@ type Fields struct {
 	// HeldBy and HeldFor describe a holder of the key in OpTimeout. See Blocker.
 	HeldBy  string
 	HeldFor time.Duration
+	// Reserve replaces Lease in a renewal that reserves the lock. In the replies OpRenew, OpTimeout and OpObserve, it is
+	// the time that a reservation has left.
+	Reserve time.Duration
 	Options
 	JobInfo
 	Intervention

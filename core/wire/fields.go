@@ -61,6 +61,7 @@ var fields = [...]field{
 	{23, "file", "J", MaxFile},
 	{24, "ago", "W", uint64(MaxLongWait)},
 	{25, "find_similar", "J", 1},
+	{26, "reserve", "K", uint64(MaxReserve)},
 	{128, "waited", "AWJ", uint64(MaxLongWait)},
 	{129, "trace", "ARKW", 0},
 	{130, "level", "", math.MaxUint32},
@@ -175,6 +176,8 @@ func (b *body) value(tag byte) any {
 		return &b.Ago
 	case 25:
 		return &b.FindSimilar
+	case 26:
+		return &b.Reserve
 	case 128:
 		return &b.Waited
 	case 129:
@@ -372,7 +375,9 @@ func (b *body) missing() string {
 		return "a key of 1 to 128 bytes without spaces or newlines"
 	case b.op == OpDeclare:
 		return b.missingForDeclare()
-	case b.Lease == 0 && (b.op == OpAcquire || b.op == OpRenew || b.op == OpWatch):
+	case b.Lease != 0 && b.Reserve != 0:
+		return "either a lease or a time to reserve"
+	case b.Lease == 0 && b.Reserve == 0 && (b.op == OpAcquire || b.op == OpRenew || b.op == OpWatch):
 		return "a lease"
 	case b.token == 0 && (b.op == OpRelease || b.op == OpRenew):
 		return "a token"

@@ -91,7 +91,7 @@ type Options struct {
 	Label      string // run of a job, declare: what people call the job
 
 	Slots uint64 // acquire: how many may hold the key at once; 0 means 1
-	Note  string // acquire: for observers
+	Note  string // acquire: for observers; OpTimeout: see Blocker
 
 	Version uint64  // observe: the state that the client knows; its reply: the current one; declare: see Declaration
 	Count   uint64  // reply to observe, OpTimeout: the number of holders
