@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
-	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 const (
@@ -62,7 +61,7 @@ var runnerSteps = map[string]runnerStep{
 	"server loss":    until((*play).lossOf),
 	"server reason":  until((*play).reasonOf),
 	"server program": (*play).programOf,
-	"server record":  (*play).record,
+	"server record":  until((*play).recordOf),
 
 	"blocker name":    onBlocker((*play).blockerName),
 	"blocker count":   onBlocker((*play).blockerCount),
@@ -263,13 +262,10 @@ func (p *play) waitersOf(key string) string {
 	return fmt.Sprint(r.QueueTotal)
 }
 
-// record returns the outcome of the job's latest run, when that has ended.
-func (p *play) record(key, _ string) string {
-	look := func() string {
-		r := p.askAsOperator("job?key="+url.QueryEscape(key), nil)
-		return cmp.Or(r.LastRun.Outcome, r.result())
-	}
-	return watch(look, func(outcome string) bool { return outcome != jobs.OutcomeRunning })
+// recordOf returns the outcome of the job's latest run.
+func (p *play) recordOf(key string) string {
+	r := p.askAsOperator("job?key="+url.QueryEscape(key), nil)
+	return cmp.Or(r.LastRun.Outcome, r.result())
 }
 
 // openRoute returns the case's own way to the server. Its ports last as long as the driver's client may use them.
