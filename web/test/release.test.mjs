@@ -20,3 +20,21 @@ test('locks that a new leader cannot match to a client token are not counted as 
   assert.equal(await release(true, 2), 3);
   assert.equal(await release(false, 0), 3);
 });
+
+test('a release is repeated if its first answer is lost, but not if it was certainly refused', async (t) => {
+  const { repeat } = await import('../static/js/release.js');
+  const { Problem } = await import('../static/js/api.js');
+  t.mock.method(globalThis, 'setTimeout', (resolve) => resolve());
+  const release = (code, released, byClient) => {
+    let requests = 0;
+    const step = async () => {
+      if (++requests === 1) throw new Problem(502, { code, message: code });
+      return { released, remaining: 0 };
+    };
+    return repeat(step, () => {}, byClient);
+  };
+  assert.equal(await release('unknown', 1, false), 1);
+  assert.equal(await release('unanswered', 2, true), 2);
+  await assert.rejects(release('unanswered', 0, true), /may still be held/);
+  await assert.rejects(release('no_leader', 1, false), /no_leader/);
+});

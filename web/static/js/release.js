@@ -20,21 +20,23 @@ const failoverTime = 30000,
   retryTime = 500;
 /** How long a release waits for holders, in ms. After a failover, a holder may renew the longest lease once more. */
 const releaseTime = 2 * 250000 + failoverTime;
-const outageCodes = ['unknown', 'unanswered', 'unavailable', 'no_leader'];
+/** The codes of a request that may have taken effect, and of all that no leader has answered. */
+const unknownCodes = ['unknown', 'unanswered'],
+  outageCodes = [...unknownCodes, 'unavailable', 'no_leader'];
 
 /**
- * Sends a release once, and returns its progress. wasAwaited is how many locks remained after the previous request.
- * @typedef {(path: string, body: object, wasAwaited: number) => Promise<Api.ReleasedAll>} Step
+ * Sends a release once, and returns its progress. isRepeat says that an earlier request may have taken effect.
+ * @typedef {(path: string, body: object, isRepeat: boolean) => Promise<Api.ReleasedAll>} Step
  */
 
 /** @type {Step} */
-async function releaseOneStep(path, body, wasAwaited) {
+async function releaseOneStep(path, body, isRepeat) {
   try {
     await post(path, body);
   } catch (err) {
     if (!(err instanceof Problem)) throw err;
     if (err.code === 'still_held') return { released: 0, remaining: 1, left_ms: err.leftMs };
-    const endedBetweenRequests = err.code === 'stale_token' && wasAwaited > 0;
+    const endedBetweenRequests = err.code === 'stale_token' && isRepeat;
     if (!endedBetweenRequests) throw err;
   }
   return { released: 1, remaining: 0 };
@@ -45,31 +47,38 @@ const releaseAllStep = async (path, body) => /** @type {Api.ReleasedAll} */ (awa
 
 /**
  * Repeats a release until no lock remains, also through a failover, and returns the number of released locks.
- * @param {(wasAwaited: number) => Promise<Api.ReleasedAll>} step
+ * @param {(isRepeat: boolean) => Promise<Api.ReleasedAll>} step
  * @param {(leftMs: number) => void} onWait
+ * @param {boolean} [byClient] the locks are selected by their client, which a new leader may not recognize
  */
-export async function repeat(step, onWait) {
+export async function repeat(step, onWait, byClient = false) {
   const began = performance.now();
   let released = 0;
   let remaining = 0;
   let unconfirmed = 0;
   let byClientToken = false;
-  let answered = -Infinity;
+  let answered = -Infinity; // the last sign that the release may be in progress
+  let firstWasLost = false;
   while (performance.now() - began < releaseTime) {
     try {
-      const progress = await step(remaining);
+      const progress = await step(answered > -Infinity);
       const missing = Math.max(0, remaining - progress.remaining - progress.released);
       released += progress.released;
       if (byClientToken) unconfirmed += missing;
       else released += missing; // they have ended between two requests
       remaining = progress.remaining;
       byClientToken = progress.by_client_token ?? false;
-      if (remaining === 0 && unconfirmed > 0) throw lostTrack(unconfirmed);
+      if (remaining === 0 && unconfirmed > 0) throw lostTrack(locks(unconfirmed));
+      if (remaining === 0 && released === 0 && firstWasLost && byClient) throw lostTrack('the locks');
       if (remaining === 0) return released;
       answered = performance.now();
       onWait(progress.left_ms ?? 0);
     } catch (err) {
       if (!(err instanceof Problem)) throw err;
+      if (answered === -Infinity && unknownCodes.includes(err.code)) {
+        firstWasLost = true;
+        answered = performance.now();
+      }
       if (!outageCodes.includes(err.code) || performance.now() - answered > failoverTime) throw err;
       await new Promise((resolve) => setTimeout(resolve, retryTime));
     }
@@ -77,11 +86,11 @@ export async function repeat(step, onWait) {
   throw new Problem(409, { code: 'still_held', message: 'a holder has not stopped yet', hint: 'Repeat the release.' });
 }
 
-/** @param {number} n how many locks the leader has stopped reporting, without having seen them end */
-const lostTrack = (n) =>
+/** @param {string} subject the locks that the leader has stopped reporting, without having seen them end */
+const lostTrack = (subject) =>
   new Problem(409, {
     code: 'unconfirmed',
-    message: `${locks(n)} may still be held`,
+    message: `${subject} may still be held`,
     hint:
       'The leader can’t match every lock to the client token, for example after a failover. ' +
       'Check the list of locks, and release what remains by its holder’s name or by its key.',
@@ -105,8 +114,9 @@ function ReleaseDialog({ step, onClose, ...action }) {
   const send = async (path, body) => {
     try {
       return await repeat(
-        (wasAwaited) => step(`${path}?now=${Number(now)}`, body, wasAwaited),
+        (isRepeat) => step(`${path}?now=${Number(now)}`, body, isRepeat),
         (leftMs) => setFreeAt(now ? 0 : performance.now() + leftMs),
+        'client' in body,
       );
     } catch (err) {
       if (!isOpen.current && err instanceof Problem) notify(`The release is not confirmed: ${err.message}.`, true);

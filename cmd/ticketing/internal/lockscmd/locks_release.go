@@ -20,12 +20,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-const (
-	// releaseWait bounds the wait for holders. After a failover, a holder may renew the longest lease once more.
-	releaseWait = 2*wire.MaxLease*time.Second + failoverWait
-	// failoverWait is how long a release that has begun is repeated without an answer from a leader.
-	failoverWait = 30 * time.Second
-)
+// releaseWait bounds the wait for holders. After a failover, a holder may renew the longest lease once more.
+const releaseWait = 2*wire.MaxLease*time.Second + failoverWait
 
 func newLocksRelease(p *cli.Program) *cobra.Command {
 	var (
@@ -66,15 +62,14 @@ type forcedRelease struct {
 	fields admincli.Fields
 	now    bool
 
-	deadline   time.Time
-	answeredAt time.Time // when a leader last said that it waits for holders; zero before that
+	repeater
+	deadline time.Time
+	hasBegun bool // a leader has said that it waits for holders
 }
 
 func newForcedRelease(c *admincli.Call, action string, fields admincli.Fields, now bool) *forcedRelease {
 	return &forcedRelease{call: c, action: action, fields: fields, now: now, deadline: time.Now().Add(releaseWait)}
 }
-
-func (r *forcedRelease) hasBegun() bool { return !r.answeredAt.IsZero() }
 
 func (r *forcedRelease) releaseOne(ctx context.Context) error {
 	for {
@@ -86,7 +81,11 @@ func (r *forcedRelease) releaseOne(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-		case isProblem && p.Code == answer.StaleToken && r.hasBegun(): // it has ended between two requests
+		case isProblem && p.Code == answer.StaleToken && r.hasBegun: // it has ended between two requests
+			return nil
+		case isProblem && p.Code == answer.StaleToken && r.lostAnswer != nil:
+			// A token with a typo gets the same answer, so show what has become of the key.
+			fmt.Fprintf(r.call.Cmd.ErrOrStderr(), "the first request got no answer, and now %s\n", cli.Printable(p.Message))
 			return nil
 		default:
 			return r.explain(err)
@@ -97,11 +96,11 @@ func (r *forcedRelease) releaseOne(ctx context.Context) error {
 // noteWait shows for how many more milliseconds holders may keep their locks. It fails after releaseWait.
 func (r *forcedRelease) noteWait(who string, left int64) error {
 	advice := ""
-	if !r.hasBegun() {
+	if !r.hasBegun {
 		advice = "\nIf the work has certainly stopped, you can release at once with --now."
 	}
-	r.answeredAt = time.Now()
-	if r.answeredAt.After(r.deadline) {
+	r.hasBegun, r.heardAt = true, time.Now()
+	if r.heardAt.After(r.deadline) {
 		return r.explain(fmt.Errorf("still waiting for %s after %s", who, releaseWait))
 	}
 	rounded := (time.Duration(left)*time.Millisecond + time.Second).Truncate(time.Second)
@@ -112,36 +111,21 @@ func (r *forcedRelease) noteWait(who string, left int64) error {
 
 // explain keeps an error from claiming that nothing was changed.
 func (r *forcedRelease) explain(err error) error {
-	if err == nil || !r.hasBegun() {
-		return err
+	switch {
+	case err != nil && r.hasBegun:
+		return cli.NewFault(exitcode.Indeterminate, err,
+			"The release has begun, and goes on unless the leader changes or the server restarts.",
+			"Repeat the command to wait for its end.")
+	case err != nil && r.lostAnswer != nil:
+		return cli.NewFault(exitcode.Indeterminate, err,
+			"An earlier request got no answer, so the release may have begun.",
+			"Repeat the command. It releases no later holder's lock.")
 	}
-	return cli.NewFault(exitcode.Indeterminate, err,
-		"The release has begun, and goes on unless the leader changes or the server restarts.",
-		"Repeat the command to wait for its end.")
+	return err
 }
 
-// ask sends the request. Once the release has begun, it repeats the request through a failover.
 func (r *forcedRelease) ask(ctx context.Context, into any) error {
-	for {
-		err := r.askOnce(ctx, into)
-		if !isOutage(err) || time.Since(r.answeredAt) > failoverWait {
-			return err
-		}
-		select {
-		case <-time.After(adminclient.RetryInterval):
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
-}
-
-// isOutage reports whether a request has failed because no leader has answered it.
-func isOutage(err error) bool {
-	p, isProblem := errors.AsType[*answer.Problem](err)
-	if isProblem {
-		return p.Code == answer.Unknown || adminclient.IsNoLeader(err)
-	}
-	return errors.As(err, new(*adminclient.RequestError))
+	return r.repeater.ask(ctx, func() error { return r.askOnce(ctx, into) })
 }
 
 // askOnce always sends the parameter now. So if the check of versions has missed a leader before 0.11.0, that leader

@@ -116,10 +116,11 @@ func releasePreviewed(ctx context.Context, c *admincli.Call, of admincli.Fields,
 		case r.Remaining > 0:
 			fmt.Fprintf(c.Cmd.ErrOrStderr(), "released %d locks so far, %d remain\n", total, r.Remaining)
 		case unconfirmed > 0:
-			return cli.NewFault(exitcode.Indeterminate,
-				fmt.Errorf("cannot confirm the release of %d of %d locks", unconfirmed, total+unconfirmed),
-				"They may still be held. The leader can't match them to the client token, for example after a failover.",
-				`Check "ticketing locks list". If they are held, start again with their holder's name or IP address as --client.`)
+			return unmatched(fmt.Errorf("cannot confirm the release of %d of %d locks", unconfirmed, total+unconfirmed))
+		case total == 0 && release.lostAnswer != nil && of["client"] != "":
+			return unmatched(errors.New("cannot confirm the release: the first request got no answer, and no locks match now"))
+		case total == 0 && release.lostAnswer != nil:
+			return c.Show(r, "the first request got no answer, and now no matching lock is left"+excludedText(r.Excluded))
 		case total == 0 && r.Excluded == 0:
 			return c.Show(r, "nothing was released: no matching lock has a token up to "+of["up_to_token"]+". To see newer ones, leave out --up-to-token")
 		default:
@@ -127,4 +128,11 @@ func releasePreviewed(ctx context.Context, c *admincli.Call, of admincli.Fields,
 			return c.Show(r, fmt.Sprintf("released locks: %d%s", total, excludedText(r.Excluded)))
 		}
 	}
+}
+
+// unmatched returns the fault for locks that the leader has stopped reporting, without having seen them end.
+func unmatched(err error) *cli.Fault {
+	return cli.NewFault(exitcode.Indeterminate, err,
+		"They may still be held. After a failover, the leader can't match locks to a client token.",
+		`Check "ticketing locks list". If they are held, start again with their holder's name or IP address as --client.`)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
@@ -102,7 +103,7 @@ func (f *stopFlags) run(ctx context.Context, c *admincli.Call) error {
 		return err
 	}
 	request["token"] = holder.Token
-	if err := c.Act(ctx, "stop", f.reason(), request); err != nil {
+	if err := f.send(ctx, c, request); err != nil {
 		return err
 	}
 
@@ -129,6 +130,19 @@ func (f *stopFlags) run(ctx context.Context, c *admincli.Call) error {
 		return &cli.ExitCodeError{Code: exitcode.Degraded}
 	}
 	return nil
+}
+
+// send repeats the request through a failover.
+func (f *stopFlags) send(ctx context.Context, c *admincli.Call, request admincli.Fields) error {
+	var r repeater
+	err := r.ask(ctx, func() error { return c.Act(ctx, "stop", f.reason(), request) })
+	switch {
+	case err == nil || r.lostAnswer == nil:
+		return err
+	case hasCode(err, answer.StaleToken) && f.pause == 0: // the work has ended, and nothing else was asked for
+		return nil
+	}
+	return r.lostAnswer
 }
 
 // fields checks the flags, and returns the action's fields without the token.
