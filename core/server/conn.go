@@ -77,6 +77,7 @@ func newConn(s *Server, nc net.Conn) *conn {
 var (
 	_ service.TokenSink    = (*conn)(nil)
 	_ service.BlockingSink = (*conn)(nil)
+	_ service.LastingSink  = (*conn)(nil)
 )
 
 // WillBlock implements service.BlockingSink.

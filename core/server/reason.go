@@ -26,6 +26,8 @@ const (
 	ClosedTLS CloseReason = "tls_failed"
 	// ClosedSlow: the client did not read its replies.
 	ClosedSlow CloseReason = "slow"
+	// ClosedSilent: the client had waiters, but sent nothing for a whole lease, and its lock expired.
+	ClosedSilent CloseReason = "silent"
 	// ClosedWrite: a write failed.
 	ClosedWrite CloseReason = "write_failed"
 	// ClosedDrain: the server stopped.
@@ -56,7 +58,7 @@ const (
 func CloseReasons() []CloseReason {
 	return []CloseReason{
 		ClosedByClient, ClosedReset, ClosedLimit, ClosedDisplaced, ClosedHandshake,
-		ClosedHandshakeTimeout, ClosedTLS, ClosedSlow, ClosedWrite, ClosedDrain,
+		ClosedHandshakeTimeout, ClosedTLS, ClosedSlow, ClosedSilent, ClosedWrite, ClosedDrain,
 		ClosedOperator, ClosedRevoked, ClosedMoved,
 		ClosedAuth, ClosedOp, ClosedRequest, ClosedLine, ClosedLease, ClosedKey,
 		ClosedNotActive, ClosedNoLeader, ClosedIdle,

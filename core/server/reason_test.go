@@ -73,6 +73,10 @@ var closeCases = []struct {
 		c.send(acquire("k", 0, 1, 7))
 		time.Sleep(5 * time.Second)
 	}},
+	{"the client freezes with waiters", ClosedSilent, 0, false, "", func(w *testServer) {
+		w.connectExtended().queueBehindItself(1)
+		time.Sleep(time.Minute)
+	}},
 	{"the client vanishes before a reply", ClosedWrite, 0, false, "", func(w *testServer) {
 		// Only the write detects the reset, because the server doesn't read while the
 		// socket is full.

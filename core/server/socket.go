@@ -98,7 +98,10 @@ func (s *socket) read(b []byte) (n int, err error) {
 		n, err = s.Conn.Read(b)
 	}
 	s.requests = 0
-	s.of.traffic.received.Add(uint64(n))
+	if n > 0 {
+		s.of.traffic.received.Add(uint64(n))
+		s.of.traffic.heardAt.Store(int64(time.Since(s.of.opened)))
+	}
 	return n, err
 }
 

@@ -6,6 +6,7 @@ import "sync/atomic"
 // shared ones would move between the caches of the cores with every request.
 type traffic struct {
 	received, sent atomic.Uint64 // on the socket
+	heardAt        atomic.Int64  // the time from the accept until the last input
 }
 
 // Stats are the current figures of a Server.

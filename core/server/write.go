@@ -100,7 +100,14 @@ func (c *conn) End(reason service.EndReason, addr string) {
 		c.endGracefully(ClosedNoLeader, errorReply(wire.NoLeader))
 	case service.EndNotActive:
 		c.endGracefully(ClosedNotActive, errorReply(wire.NotActive))
+	case service.EndSilent:
+		c.endWithTimeout(wire.WriteTimeout, ClosedSilent, noReply)
 	}
+}
+
+// SilentFor implements service.LastingSink.
+func (c *conn) SilentFor() time.Duration {
+	return time.Since(c.opened) - time.Duration(c.traffic.heardAt.Load())
 }
 
 // Flush implements service.Sink. It sends replies that another goroutine caused. It writes

@@ -16,7 +16,7 @@ type Session struct {
 	exempt   bool
 	extended bool // Extend was called
 	ended    bool // Sink.End was called; only releases and renewals are still processed
-	closed   bool // Leave was called
+	closed   bool // Leave was called, or its client was silent; see closeSession
 
 	knownProgram contention.Program // see program
 
@@ -58,7 +58,8 @@ func setIdentity(x *wire.Fields, id lock.Identity) {
 // except while an entry is given up or the node stops serving.
 type sessions struct {
 	open          list[Session]
-	leaderVersion uint64 // incremented when all must receive the leader's address
+	byAddr        map[string]*Session // the extended ones among them
+	leaderVersion uint64              // incremented when all must receive the leader's address
 	state         nodeState
 	toEnd         []*Session // a request of each can't be answered
 
@@ -71,6 +72,16 @@ func (all *sessions) add(c *Session) {
 }
 
 func (all *sessions) remove(c *Session) { all.open.remove(&c.inSessions) }
+
+// index lets the holder of a grant be found by its address.
+func (all *sessions) index(c *Session) {
+	if all.byAddr == nil {
+		all.byAddr = map[string]*Session{}
+	}
+	if !c.closed {
+		all.byAddr[c.holder.Addr] = c
+	}
+}
 
 // leaderChanged makes announceLeader visit all sessions again.
 func (all *sessions) leaderChanged() { all.leaderVersion++ }
@@ -142,6 +153,7 @@ func (s *Service) Extend(c *Session) {
 	s.lock(c)
 	defer s.unlock()
 	c.extended = true
+	s.sessions.index(c)
 	s.out.deliver(c, s.sessions.state.answer(s))
 }
 
@@ -154,12 +166,7 @@ func (s *Service) Leave(c *Session) {
 
 // leaveRound removes up to maxRound waiters of a session. A session can have thousands.
 func (s *Service) leaveRound(c *Session) (more bool) {
-	if !c.closed {
-		c.closed = true
-		s.sessions.remove(c)
-		s.watches.removeAllOf(c)
-		s.cond.Broadcast() // a call of the session may be blocked
-	}
+	s.closeSession(c)
 	for range min(c.waiters.len, maxRound) {
 		w := c.waiters.first()
 		if w.state == proposed {
@@ -171,6 +178,20 @@ func (s *Service) leaveRound(c *Session) (more bool) {
 		}
 	}
 	return c.waiters.len > 0
+}
+
+// closeSession stops all answers to a session. From then on, a grant for one of its waiters is released at once.
+func (s *Service) closeSession(c *Session) {
+	if c.closed {
+		return
+	}
+	c.closed = true
+	s.sessions.remove(c)
+	if s.sessions.byAddr[c.holder.Addr] == c {
+		delete(s.sessions.byAddr, c.holder.Addr)
+	}
+	s.watches.removeAllOf(c)
+	s.cond.Broadcast() // a call of the session may be blocked
 }
 
 // end ends a session after its queued answers. Its waiters stay in their queues until Leave.

@@ -22,6 +22,7 @@ func (s *Service) settle(out *lock.Outcome) {
 		s.grantEnded(g.Key, end)
 		delete(s.sources, g.Token)
 		s.evictions.remove(g.Token)
+		s.endSilentHolder(g)
 	}
 	for _, key := range out.Cooled {
 		s.profile.vacancyChanged(key)

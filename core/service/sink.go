@@ -93,4 +93,6 @@ const (
 	// EndNotActive means that this node can't serve the request: it is draining, it was elected but
 	// did not serve in time, or its tokens are used up.
 	EndNotActive
+	// EndSilent means that the client has sent nothing for a whole lease, and that its lock has expired.
+	EndSilent
 )

@@ -41,7 +41,8 @@ var failureTexts = map[server.CloseReason]string{
 	server.ClosedLimit: connectionLimit, server.ClosedDisplaced: connectionLimit,
 	server.ClosedOp: invalidRequest, server.ClosedRequest: invalidRequest, server.ClosedLine: invalidRequest,
 	server.ClosedLease: invalidRequest, server.ClosedKey: invalidRequest,
-	server.ClosedSlow: "Clients were disconnected because they didn't read their responses",
+	server.ClosedSlow:   "Clients were disconnected because they didn't read their responses",
+	server.ClosedSilent: "Clients were disconnected because they sent nothing until their locks expired",
 }
 
 // distrustErrors are what the server sees of a client that rejects its certificate. OpenSSL's alert can't be decrypted.

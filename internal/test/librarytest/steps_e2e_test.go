@@ -59,6 +59,7 @@ var runnerSteps = map[string]runnerStep{
 	"server holders": until((*play).holdersOf),
 	"server waiters": until((*play).waitersOf),
 	"server loss":    until((*play).lossOf),
+	"server gave-up": until((*play).gaveUp),
 	"server reason":  until((*play).reasonOf),
 	"server program": (*play).programOf,
 	"server record":  until((*play).recordOf),
@@ -232,6 +233,16 @@ func (p *play) lossOf(key string) string {
 		}
 	}
 	return "none"
+}
+
+// gaveUp returns whether a release that came too late has said that its holder had given the key up.
+func (p *play) gaveUp(key string) string {
+	for _, e := range p.report("timeline", key).Events {
+		if e.Late.GaveUp {
+			return "yes"
+		}
+	}
+	return "no"
 }
 
 // reasonOf returns why the key's holder has lost it, according to the trace of that loss.

@@ -269,6 +269,7 @@ type keyReport struct {
 			Overlap any
 			Running bool
 			InTime  bool `json:"in_time"`
+			GaveUp  bool `json:"gave_up"`
 		}
 	}
 }

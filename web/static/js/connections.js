@@ -23,6 +23,7 @@ const reasons = {
   handshake_timeout: 'handshake timeout',
   tls_failed: 'TLS handshake failed',
   slow: 'client reads too slowly',
+  silent: 'silent until its lock expired',
   write_failed: 'write failed',
   drain: 'server stopping',
   redirected: 'redirected to the leader',
