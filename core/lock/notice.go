@@ -93,6 +93,7 @@ type Drift uint8
 
 const (
 	// Needless: the machine of a tick's success has started the job again for that tick.
+	// Without a schedule, the start was skipped only because of an earlier, longer period: see Job.Outlasts.
 	Needless Drift = iota + 1
 	// OtherDay: the start was skipped on a day that has a tick in Kubernetes, but none in cron.
 	OtherDay
@@ -117,6 +118,24 @@ func (j *Job) IsNeedless(s *Schedule, host string, started time.Duration) bool {
 	done := j.Done()
 	sameTick := done.PlanID == s.Plan.ID && done.For == s.Tick && !done.Again
 	return sameTick && Holder{Name: done.Holder}.Host() == host && started-done.Start >= NeedlessAfter
+}
+
+// Outlasts reports whether the success that skips a request began before the request's period, and belongs to a longer
+// period or to a schedule. j may be nil.
+func (j *Job) Outlasts(s *Schedule) bool {
+	if j == nil || s.Period == 0 {
+		return false
+	}
+	done := j.Done()
+	isLonger := done.Period > s.Period || done.PlanID != 0
+	return isLonger && done.For < s.End-s.Period
+}
+
+// SkipsShorterPeriod reports whether a request was skipped since the last success because that Outlasts it. Further
+// ones are skipped until PeriodEnd.
+func (j *Job) SkipsShorterPeriod() bool {
+	d := &j.Drifted
+	return d.Drift != 0 && d.PlanID == 0 && d.At >= j.Done().End
 }
 
 // Drifts reports whether the job's starts contradict its schedule. One Needless start may be a person's, so that takes two

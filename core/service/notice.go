@@ -37,9 +37,12 @@ func (s *Service) noteAsker(w *waiter) {
 
 // noteSkip tells the record about a start whose period is done.
 func (s *Service) noteSkip(w *waiter) {
-	o := w.options
-	drift := o.driftOfSkip(s.table.job(w.key), w.session.holder, s.table.arrival(w))
+	o, j := w.options, s.table.job(w.key)
+	drift := o.driftOfSkip(j, w.session.holder, s.table.arrival(w))
 	o.run.info.Needless = drift == lock.Needless
+	if j.Outlasts(&o.Schedule) && j.Drifted.Next != o.End { // one note for each period is enough
+		drift = lock.Needless
+	}
 	if drift != 0 && s.role.serves() {
 		s.backlog.addNote(s.table.noticeOf(w, lock.Notice{Drift: drift}))
 		return

@@ -8,8 +8,16 @@ import (
 )
 
 // inConflict reports whether a job's machines disagree about its schedule, or its scheduler does, or a clone reports it too.
+// So is a job whose runs are skipped because its period was shortened.
 func inConflict(j *lock.Job, now *Clock) bool {
+	if skipsShorterPeriod(j, now) {
+		return true
+	}
 	return j.Drifts() || len(clonesOf(j, now)) > 0 || !now.turned(func(t time.Time) bool { return j.Rival(unix(t)) == nil })
+}
+
+func skipsShorterPeriod(j *lock.Job, now *Clock) bool {
+	return j.SkipsShorterPeriod() && !now.Reached(j.PeriodEnd)
 }
 
 // conflictReason names the two machines. One machine may have two jobs with one key, or a corrected crontab.
@@ -19,6 +27,9 @@ func (f *Job) conflictReason(j *lock.Job) string {
 	switch {
 	case len(clones) > 0:
 		return cloneReason(j, clones)
+	case skipsShorterPeriod(j, At(f.Now)):
+		const text = "%s starts it with a shorter period than that of its last success, so its runs are skipped until %s"
+		return fmt.Sprintf(text, j.Drifted.Host, Time(j.PeriodEnd).Format(timeLayout))
 	case b == nil:
 		return driftReason(j)
 	case a.Host == b.Host:
@@ -50,6 +61,9 @@ var endConflictNow = Step{"To end the conflict now (the job can then run again, 
 func conflictAdvice(j *lock.Job, now time.Time) []Step {
 	if len(clonesOf(j, At(now))) > 0 {
 		return []Step{{Text: cloneFix}, {Text: "The conflict ends when the clone stops using this key."}}
+	}
+	if skipsShorterPeriod(j, At(now)) {
+		return []Step{{"Use the same period on every host. To let the job run again now:", "ticketing jobs reset KEY"}}
 	}
 	rival := j.Rival(unix(now))
 	if rival == nil {
