@@ -67,7 +67,7 @@ func TestEachPeriodHasASuccessOrAReason(t *testing.T) {
 		{daily(on(1, ok), shifted(on(2, ok), time.Hour)), 2, Succeeded, "succeeded succeeded", ""}, // a day of 25 hours
 		{daily(on(1, ok), shifted(on(3, ok), -time.Hour)), 3, Succeeded, "succeeded not_asked succeeded", ""},
 		{daily(on(1, ok), shifted(on(2, ok), -3*day)), 9, Succeeded, "succeeded succeeded", ""}, // it no longer has a period
-		{daily(on(1, lock.Lost), on(2, 0)), 2, Failing, "lost running", "lost: its lease expired"},
+		{daily(on(1, lock.Lost), on(2, 0)), 2, Failing, "lost running", "lost: it reported no result"},
 		{daily(on(1, 0), on(2, lock.Missed)), 2, Slow, "running waiting", "still running for 34h"},
 		{daily(on(1, 0), on(2, lock.Missed)), 3, Missed, "running missed", "still running for 2d10h, with no earlier success to compare it with; missed: the lock"},
 		{daily(on(1, lock.Missed), on(2, lock.CutShort)), 2, CutShort, "missed cut_short", "succeeded, but"},

@@ -64,8 +64,8 @@ var endingTexts = map[lock.Ending]string{
 // endingDetails explain the endings whose text is only a heading.
 var endingDetails = map[lock.Ending]string{
 	lock.Finished:    "it finished without reporting its result",
-	lock.Interrupted: "it ended early, because it was told to stop or could not renew its lease",
-	lock.Lost:        "its lease expired before it reported a result",
+	lock.Interrupted: "it was stopped before it had finished, or its program exited inside the job",
+	lock.Lost:        "it reported no result, as when its program exits inside the job, dies or is cut off",
 }
 
 // watchedDetails replace them for a watched run.
@@ -101,7 +101,9 @@ func RunOf(r lock.Run, now time.Time) *Run {
 	if r == (lock.Run{}) {
 		return nil
 	}
-	f := &Run{Outcome: r.Ending.String(), Text: endingTexts[r.Ending], Code: r.ExitOrSignal(), Start: Time(r.Start), End: Time(r.End), PeriodEnd: Time(r.PeriodEnd)}
+	plain := r.Plain()
+	f := &Run{Outcome: plain.Ending.String(), Text: endingTexts[plain.Ending], Code: plain.Code}
+	f.Start, f.End, f.PeriodEnd = Time(r.Start), Time(r.End), Time(r.PeriodEnd)
 	f.Tick = Time(ScheduledTime(&r))
 	if r.Paused {
 		f.Outcome, f.Text, f.End = OutcomePaused, "skipped: the job was paused", time.Time{}
@@ -132,6 +134,10 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		f.Text = fmt.Sprintf("failed with exit code %d, which usually means that its command could not be started", r.Code)
 	case r.Ending == lock.Failed && r.Code != 0, r.Ending == lock.Succeeded && r.Code != 0:
 		f.Text += fmt.Sprintf(" with exit code %d", r.Code)
+	case r.HasFailedChild():
+		f.explain(f.Text, fmt.Sprintf("its command had succeeded, but a child process then exited with %d", f.Code))
+	case r.Leftover() == lock.StoppedChildren && r.Ending != lock.TimedOut:
+		f.explain(f.Text, "its command had succeeded, but its child processes had to be stopped")
 	case r.Ending == lock.Signalled && f.Code != 0:
 		f.Text = fmt.Sprintf("ended by signal %d", f.Code)
 	case r.Ending == lock.Interrupted && f.Code != 0:

@@ -18,7 +18,7 @@ const outcomes = {
     'warn',
     'Warning: the command succeeded, but its child processes had to be stopped. Their work may be incomplete.',
   ],
-  interrupted: ['bad', 'The work was told to stop, or could not renew its lease, so it doesn’t count as a success.'],
+  interrupted: ['bad', 'The work was stopped before it had finished, so it doesn’t count as a success.'],
   expired: ['bad', 'The lease ran out before a renewal or a release arrived.'],
   lost: [
     'bad',
