@@ -13,6 +13,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"regexp"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
@@ -123,12 +124,21 @@ func lineEnd(text []byte) int {
 
 var errEncoding = errors.New("the text is not in UTF-8; save it as UTF-8")
 
+// appendedToUTF16 reports whether ASCII was appended to a file in UTF-16, as with "echo >>". That part would be read as
+// Chinese letters.
+func appendedToUTF16(data []byte) bool {
+	isUTF16 := bytes.HasPrefix(data, []byte{0xff, 0xfe}) || bytes.HasPrefix(data, []byte{0xfe, 0xff})
+	return isUTF16 && endsInASCII.Match(data)
+}
+
+var endsInASCII = regexp.MustCompile(`(?:[\r -~]\n|[ -~]{16})$`)
+
 // Decode converts text in UTF-8, or in UTF-16 with a byte order mark, to UTF-8 with LF and without marks. Other bytes
 // pass, such as those of a comment in Latin-1, unless they include NUL.
 func Decode(data []byte) ([]byte, error) {
 	decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
 	isDamaged := !utf8.Valid(data) && bytes.Contains(decoded, []byte("\ufffd"))
-	if err != nil || isDamaged || bytes.Contains(decoded, []byte{0}) {
+	if err != nil || isDamaged || appendedToUTF16(data) || bytes.Contains(decoded, []byte{0}) {
 		return nil, errEncoding
 	}
 	if !bytes.Contains(decoded, []byte("\n")) { // otherwise, a lone CR mustn't end a comment

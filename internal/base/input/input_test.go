@@ -50,13 +50,14 @@ func TestJoinedAndIndentedPEM(t *testing.T) {
 
 func TestDecode(t *testing.T) {
 	for data, want := range map[string]string{
-		"a":                         "a",
-		"\ufeffa\r\n\ufeffb\r\n":    "a\nb\n",
-		"# a\rb\r\r\n":              "# a\rb\n",
-		"a\rb\r":                    "a\nb\n",
-		"# gr\xf6\xdfe\na":          "# gr\xf6\xdfe\na",
-		"\ufffd":                    "\ufffd",
-		"\xfe\xff\x00a\x00\r\x00\n": "a\n",
+		"a":                             "a",
+		"\ufeffa\r\n\ufeffb\r\n":        "a\nb\n",
+		"# a\rb\r\r\n":                  "# a\rb\n",
+		"a\rb\r":                        "a\nb\n",
+		"# gr\xf6\xdfe\na":              "# gr\xf6\xdfe\na",
+		"\xff\xfe#\x00\xe5\x4e\x0a\x4e": "#以上",
+		"\ufffd":                        "\ufffd",
+		"\xfe\xff\x00a\x00\r\x00\n":     "a\n",
 	} {
 		if got, err := Decode([]byte(data)); string(got) != want || err != nil {
 			t.Errorf("%q: got %q, %v", data, got, err)
@@ -65,6 +66,14 @@ func TestDecode(t *testing.T) {
 	// PowerShell's >> appends UTF-16. A certificate in that part must not vanish.
 	if got, err := Decode([]byte("a\nb\x00\r\x00\n\x00")); !errors.Is(err, errEncoding) {
 		t.Errorf("two encodings: got %q, %v", got, err)
+	}
+	// A shell's >> appends UTF-8. A token in that part must not turn into another one.
+	for _, start := range []string{"\xff\xfea\x00\r\x00\n\x00", "\xfe\xff\x00a\x00\n", "\xff\xfe#\x00"} {
+		for _, line := range []string{"web 0123456789abcdef0\n", "0123456789abcdef\r\n", "0123456789abcdef", "b\n"} {
+			if got, err := Decode([]byte(start + line)); !errors.Is(err, errEncoding) {
+				t.Errorf("%q: got %q, %v", start+line, got, err)
+			}
+		}
 	}
 }
 
