@@ -3338,6 +3338,22 @@ components:
         replaced_jobs:
           type: integer
           description: "the number of job records that the cluster had before the restore"
+        discarded:
+          type: object
+          description: "the jobs whose latest success or current pause isn't in the backup"
+          required: [jobs, total]
+          properties:
+            total: {type: integer}
+            jobs:
+              type: array
+              description: "up to 1,000 of them, the paused ones first"
+              items:
+                type: object
+                required: [key]
+                properties:
+                  key: {type: string}
+                  succeeded_at: {type: string, format: date-time}
+                  paused_until: {type: string, format: date-time}
         node: {type: string}
         correctable:
           type: boolean

@@ -55,6 +55,10 @@ func (a *clusterRoutes) restoreSnapshot(w http.ResponseWriter, r *http.Request) 
 	result.Correctable = true // the command of 0.11.0 needs it
 	if result.Replaced != "" {
 		result.ReplacedJobs = jobsBefore.Jobs + jobsBefore.WatchedJobs
+		replaced, err := replacedJobs(result.Replaced)
+		if err == nil { // the restore has succeeded either way, and the command warns without the list
+			result.Discarded = discarded(replaced, a.Locks.Job, time.Now())
+		}
 	}
 	if a.Bundles != nil {
 		a.Bundles.Restored()

@@ -1,6 +1,10 @@
 package apitypes
 
-import "github.com/ticketing-io/ticketing/core/replica"
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/replica"
+)
 
 // The roles of a Member.
 const (
@@ -80,8 +84,23 @@ type Restored struct {
 	Node     string `json:"node,omitempty"`
 	// ReplacedJobs is the number of job records in that state.
 	ReplacedJobs int `json:"replaced_jobs,omitempty"`
+	// Discarded is nil if nothing was replaced, or if the node couldn't compare the two states.
+	Discarded *Discarded `json:"discarded,omitempty"`
 	// Correctable means that the cluster accepts another restore until it grants a lock.
 	Correctable bool `json:"correctable,omitempty"`
+}
+
+// Discarded lists the jobs whose latest success or current pause a restore has discarded.
+type Discarded struct {
+	Jobs  []DiscardedJob `json:"jobs"`
+	Total int            `json:"total"` // including those that didn't fit into Jobs
+}
+
+// DiscardedJob has the times of what was discarded. One of them may be zero.
+type DiscardedJob struct {
+	Key         string    `json:"key"`
+	SucceededAt time.Time `json:"succeeded_at,omitzero"`
+	PausedUntil time.Time `json:"paused_until,omitzero"`
 }
 
 // Waiver is what an admin must type to go on without the lost data.

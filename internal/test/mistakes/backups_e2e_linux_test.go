@@ -241,11 +241,12 @@ func TestRestoreOfTheWrongDayIsCorrectedAndDestroysNoBackup(t *testing.T) {
 			t.Fatalf("the good backup is not in %q", aside)
 		}
 
-		output := restore(aside[0], "jobs: 2", "replaced the records of 1 job,", "To undo the restore")
+		output := restore(aside[0], "jobs: 2", "replaced the records of 1 job,", "To undo the restore",
+			"invoices: succeeded at ", "Reservations that were made")
 		awaitResult(t, c, n, []string{"jobs"}, func(r testcluster.Result) bool { return strings.Contains(r.Output, "payroll") })
 		awaitInStatus(t, c, n, "grace period after a restore")
 
 		undo := regexp.MustCompile(`ticketing snapshot restore (\S+)`).FindStringSubmatch(output)
-		restore(undo[1], "jobs: 1", "replaced the records of 2 jobs")
+		restore(undo[1], "jobs: 1", "replaced the records of 2 jobs", "payroll: succeeded at ")
 	})
 }

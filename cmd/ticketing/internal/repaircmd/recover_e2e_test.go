@@ -46,7 +46,7 @@ func TestRecoverADamagedSingleServer(t *testing.T) {
 		}
 	}
 	s.StartAndWait()
-	if r := clitest.Run(t, s.Env(), "acquire", "lost-key", "--wait", "0s"); r.Code != exitcode.Busy {
+	if r := clitest.Run(t, s.Env(), "acquire", "lost-key", "--lease=30s", "--wait", "0s"); r.Code != exitcode.Busy {
 		t.Errorf("acquire in the grace period: %v", r)
 	}
 	if r := clitest.Run(t, s.Env(), "release", "kept", kept); r.Code != exitcode.OK {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -129,8 +131,11 @@ func newSnapshotRestore(p *cli.Program) *cobra.Command {
 		}
 		text := fmt.Sprintf("restored %s: %s, locks held: %d%s\n",
 			cli.Printable(file.File), file.RecordsText(), file.Held, view.CoolingText(file.Cooling))
-		output := restoredJSON{file, waive, result.Revision, result.Replaced, result.ReplacedJobs, result.Correctable}
-		return c.Show(output, text+correctionText(result)+gracePeriodText(waive))
+		text += correctionText(result) + forgottenReservations + gracePeriodText(waive)
+		output := restoredJSON{
+			file, waive, result.Revision, result.Replaced, result.ReplacedJobs, result.Discarded, result.Correctable,
+		}
+		return c.Show(output, text)
 	})
 }
 
@@ -149,10 +154,37 @@ func correctionText(r apitypes.Restored) string {
 		replaced = "the records of " + cli.Plural(r.ReplacedJobs, "job")
 	}
 	text := fmt.Sprintf("The restore has replaced %s, so jobs that had succeeded can run again.\n", replaced)
+	text += discardedText(r.Discarded)
 	text += fmt.Sprintf("The state from before the restore is in %s on %s.\n", file, machine)
 	const undo = "To undo the restore, run this there before the first lock is granted: ticketing snapshot restore %s\n"
 	return text + fmt.Sprintf(undo, file)
 }
+
+// discardedText lists the successes and pauses that the backup lacks. d may be nil.
+func discardedText(d *apitypes.Discarded) string {
+	if d == nil || d.Total == 0 {
+		return ""
+	}
+	var text strings.Builder
+	text.WriteString("The backup lacks the following. To keep such a job from running, use \"ticketing jobs pause\" now.\n")
+	for _, j := range d.Jobs {
+		key := cli.Printable(j.Key)
+		if !j.PausedUntil.IsZero() {
+			fmt.Fprintf(&text, "  %s: paused until %s\n", key, j.PausedUntil.Format(time.RFC3339))
+		}
+		if !j.SucceededAt.IsZero() {
+			fmt.Fprintf(&text, "  %s: succeeded at %s\n", key, j.SucceededAt.Format(time.RFC3339))
+		}
+	}
+	if d.Total > len(d.Jobs) {
+		fmt.Fprintf(&text, "  and %s\n", cli.Plural(d.Total-len(d.Jobs), "more job"))
+	}
+	return text.String()
+}
+
+// forgottenReservations is always printed, because no node can know of the reservations in lost data.
+const forgottenReservations = "Reservations that were made or extended after the backup are forgotten, " +
+	"so stop the work that relies on them.\n"
 
 // restoredCredentials is a warning, because no node can notice that it was installed from an outdated bundle.
 const restoredCredentials = `ticketing: a snapshot has no credentials: those of revision %d of the bundle are in effect.
@@ -163,9 +195,10 @@ const restoredCredentials = `ticketing: a snapshot has no credentials: those of 
 // restoredJSON is the output of snapshot restore --json.
 type restoredJSON struct {
 	snapshotfile.Summary
-	Waived       bool   `json:"grace_period_waived"`
-	Revision     int    `json:"revision,omitempty"`
-	Replaced     string `json:"replaced,omitempty"`
-	ReplacedJobs int    `json:"replaced_jobs,omitempty"`
-	Correctable  bool   `json:"correctable,omitempty"`
+	Waived       bool                `json:"grace_period_waived"`
+	Revision     int                 `json:"revision,omitempty"`
+	Replaced     string              `json:"replaced,omitempty"`
+	ReplacedJobs int                 `json:"replaced_jobs,omitempty"`
+	Discarded    *apitypes.Discarded `json:"discarded,omitempty"`
+	Correctable  bool                `json:"correctable,omitempty"`
 }

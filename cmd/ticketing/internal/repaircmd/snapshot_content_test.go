@@ -124,7 +124,10 @@ func TestExportNamesBackupsOfItsClusterThatWereSetAside(t *testing.T) {
 }
 
 func TestRestoreSaysWhatItHasReplaced(t *testing.T) {
-	const replaced = `{"done":true,"node":"b","replaced":"/var/lib/ticketing/replaced-01.snapshot","replaced_jobs":3`
+	const replaced = `{"done":true,"node":"b","replaced":"/var/lib/ticketing/replaced-01.snapshot","replaced_jobs":3,
+		"discarded":{"total":3,"jobs":[
+			{"key":"import","paused_until":"2026-11-26T08:00:00Z"},
+			{"key":"report\u001b","succeeded_at":"2026-11-25T02:04:00Z"}]}`
 	for name, c := range map[string]struct {
 		origin uint64
 		answer string

@@ -71,7 +71,7 @@ func TestGracePeriodAfterARestore(t *testing.T) {
 
 	c := clitest.StartCluster(t, 1, 0)
 	c.MustOperate(c.Nodes[0], "snapshot", "restore", file)
-	if r := clitest.Run(t, c.Env(), "acquire", "another", "--wait", "2s"); r.Code == exitcode.OK {
+	if r := clitest.Run(t, c.Env(), "acquire", "another", "--lease=30s", "--wait", "2s"); r.Code == exitcode.OK {
 		t.Errorf("acquire in the grace period: %v", r)
 	}
 	if r := clitest.Run(t, c.Env(), "release", "k", clitest.Decimal(token)); r.Code != exitcode.OK {
@@ -80,7 +80,7 @@ func TestGracePeriodAfterARestore(t *testing.T) {
 	c.Nodes[0].Kill()
 	c.Nodes[0].Start()
 	c.Leader()
-	if r := clitest.Run(t, c.Env(), "acquire", "another", "--wait", "2s"); r.Code == exitcode.OK {
+	if r := clitest.Run(t, c.Env(), "acquire", "another", "--lease=30s", "--wait", "2s"); r.Code == exitcode.OK {
 		t.Errorf("acquire in the grace period after a restart: %v", r)
 	}
 }
