@@ -20,6 +20,7 @@ use crate::{
     config::Config,
     places::Places,
     requests::Action,
+    successes::{Successes, Unconfirmed},
     wire::{
         self,
         extension::{MAX_COOLDOWN, Trace},
@@ -73,6 +74,7 @@ pub(crate) struct Broker {
     pub cancels: Arc<Semaphore>,
     /// The number of these releases and of calls of `Hold`. `close` waits for them.
     background: watch::Sender<usize>,
+    successes: Successes,
 }
 
 impl TicketBroker {
@@ -92,6 +94,7 @@ impl TicketBroker {
             later: Arc::new(Semaphore::new(MAX_BACKGROUND)),
             cancels: Arc::new(Semaphore::new(2 * max_pending + MAX_BACKGROUND)),
             background: watch::Sender::new(0),
+            successes: Successes::default(),
         }))
     }
 
@@ -148,13 +151,21 @@ impl TicketBroker {
         Background(self.clone())
     }
 
+    /// If the action reports a job's success, has `close` wait until the result is dropped or the lease ends.
+    pub(crate) fn await_confirmation(&self, key: &Arc<str>, action: &Action) -> Option<Unconfirmed> {
+        Some(self.0.successes.add(key, action.awaited_until()?))
+    }
+
     /// Releases all held locks, trying for at most 5 seconds, and closes all connections. Work that runs under
     /// [`hold`](Self::hold) is dropped. Pending acquires fail with [`ErrorKind::Closed`], or with
-    /// [`ErrorKind::Indeterminate`] if the server doesn't answer. The successes that are still being reported in the
-    /// background get the same 5 seconds.
+    /// [`ErrorKind::Indeterminate`] if the server doesn't answer.
     ///
-    /// Call this at the end of `main`, because shutting down the runtime cancels releases that are still running in the
-    /// background.
+    /// If no server has confirmed a job's success yet, `close` keeps trying until that job's lease ends, so that
+    /// another host doesn't repeat the job. A signal that ends the process also ends this wait. If your program handles
+    /// signals itself, drop this future when one arrives.
+    ///
+    /// Call this at the end of `main`, also after an error, because shutting down the runtime cancels releases that are
+    /// still running in the background.
     ///
     /// # Errors
     ///
@@ -182,7 +193,12 @@ impl TicketBroker {
             }
             drop(background.wait_for(|count| *count == 0).await);
         };
-        let late = timeout(RELEASE_TIME, releases).await.is_err();
+        let mut late = timeout(RELEASE_TIME, releases).await.is_err();
+        if late && broker.successes.is_any_awaited() {
+            broker.successes.settled().await;
+            // A call whose success was just confirmed needs a moment to return.
+            late = timeout(ANSWER_TIME, background.wait_for(|count| *count == 0)).await.is_err();
+        }
         let left = *broker.background.borrow() + self.held().len();
         let mut tasks = broker.cluster.stop();
         while tasks.join_next().await.is_some() {}

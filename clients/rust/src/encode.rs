@@ -139,6 +139,7 @@ impl Change {
                 let frame =
                     Frame { errored: work.errored.into(), gave_up: work.gave_up.into(), idle: work.idle(), ..frame };
                 let frame = Frame { loss: work.loss.reason as u64, loss_time: millis(work.loss.lasted), ..frame };
+                let frame = Frame { in_time: work.in_time.into(), ..frame };
                 frame.with_trace(trace.as_ref()).append(out);
             }
             Action::Renew { lease, ref trace, source, .. } => {

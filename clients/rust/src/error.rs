@@ -59,7 +59,7 @@ pub enum ErrorKind {
     /// in memory, which rules out schedules and periods. The request had no effect.
     Unsupported,
     /// The work of [`Hold::run_with_cooldown`](crate::Hold::run_with_cooldown) succeeded, but no server
-    /// confirmed the cooldown. The job may run again elsewhere.
+    /// confirmed the cooldown, or the success arrived too late to start one. The job may run again elsewhere.
     NoCooldown,
     /// The namespace of the key doesn't allow this client token. The request had no effect.
     Denied,
@@ -175,6 +175,7 @@ pub struct Error {
 pub(crate) enum EndCause {
     DataLost,
     Forced,
+    GracePeriod,
 }
 
 impl EndCause {
@@ -182,6 +183,7 @@ impl EndCause {
         match code {
             "lost" => Some(Self::DataLost),
             "forced" => Some(Self::Forced),
+            "grace_period" => Some(Self::GracePeriod),
             _ => None,
         }
     }
@@ -195,7 +197,7 @@ enum Details {
     Pause(Pause),
     Blocker(Blocker),
     Cooldown,
-    Forced,
+    Ended(EndCause),
 }
 
 /// What the caller asked for.
@@ -249,23 +251,27 @@ impl Error {
         Self { details: Some(Box::new(Details::Stop(stop))), ..err }
     }
 
-    /// The end of a lock whose server has lost its data.
-    pub(crate) fn data_lost(kind: ErrorKind) -> Self {
-        let why = "it was restored, recovered, replaced or emptied; another client may have held the lock too";
-        Self::new(kind, why).because(ErrorKind::DataLost)
-    }
-
-    /// The end of a lock that an admin has released.
-    pub(crate) fn forced(kind: ErrorKind) -> Self {
-        Self { details: Some(Box::new(Details::Forced)), ..Self::new(kind, "an admin released the lock") }
+    /// The end of a lock whose cause is known.
+    pub(crate) fn ended(kind: ErrorKind, cause: EndCause) -> Self {
+        let err = match cause {
+            EndCause::DataLost => {
+                let why = "it was restored, recovered, replaced or emptied; another client may have held the lock too";
+                Self::new(kind, why).because(ErrorKind::DataLost)
+            }
+            EndCause::Forced => Self::new(kind, "an admin released the lock"),
+            EndCause::GracePeriod => {
+                Self::new(kind, "the server ended the lock because it began a grace period after a crash")
+            }
+        };
+        Self { details: Some(Box::new(Details::Ended(cause))), ..err }
     }
 
     /// Returns why a server has said that the grant has ended.
     pub(crate) fn end_cause(&self) -> Option<EndCause> {
-        if self.is(ErrorKind::DataLost) {
-            return Some(EndCause::DataLost);
+        match self.details.as_deref()? {
+            Details::Ended(cause) => Some(*cause),
+            _ => None,
         }
-        matches!(self.details.as_deref(), Some(Details::Forced)).then_some(EndCause::Forced)
     }
 
     /// A `B` with this code and message.

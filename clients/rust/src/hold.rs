@@ -12,7 +12,7 @@ use crate::{
     claim::Claim,
     cutoff,
     error::EndCause,
-    kept::{Kept, first_of, first_stopped},
+    kept::{Kept, find_refused, first_of, first_stopped},
     key::check_key,
     limit::Limit,
     log,
@@ -27,7 +27,7 @@ use crate::{
     work_end::WorkEnd,
 };
 
-const ENDED_EARLY: &str = "the lock was released before its lease ended, probably by an admin";
+const ENDED_EARLY: &str = "the server no longer knew the lock";
 /// The default lease of a hold. After a holder dies, others wait at most this long.
 const DEFAULT_LEASE: Duration = Duration::from_secs(15);
 /// The longest default lease of a job. It outlasts an ordinary reboot of a single server.
@@ -222,7 +222,8 @@ impl Hold {
     /// # Errors
     ///
     /// Returns the errors of [`run`](Self::run), and [`ErrorKind::NoCooldown`] if `work` succeeded, but no server
-    /// confirmed the cooldown within 5 seconds. The broker then keeps trying in the background.
+    /// confirmed the cooldown within 5 seconds. The broker then keeps trying in the background, and
+    /// [`close`](TicketBroker::close) waits for that until the lease ends.
     pub async fn run_with_cooldown<T, E, F: Future<Output = Result<T, E>>>(
         mut self,
         cooldown: Duration,
@@ -262,6 +263,11 @@ impl Hold {
         let errored = returned.as_ref().is_ok_and(is_error);
         let output = returned.as_ref().ok().and_then(output_of).unwrap_or_default();
         let result = returned.and_then(|returned| self.check_undisturbed(&kept).map(|()| returned));
+        let result = result.inspect_err(|err| self.log_loss(err)); // now, because the caller may drop the release
+        if returned_at.is_none() && result.as_ref().is_err_and(|err| err.end_cause() == Some(EndCause::Forced)) {
+            // The admin may be releasing the other keys too. They must also stay locked while the work's threads run.
+            find_refused(&kept).await;
+        }
         let outcome = match &result {
             Ok(returned) => report(outcome_of(returned)),
             Err(err) if err.kind() == ErrorKind::Stopped => Outcome::Interrupted,
@@ -269,16 +275,18 @@ impl Hold {
         };
         let cooldown = if outcome == Outcome::Succeeded { self.terms.cooldown } else { Duration::ZERO };
         let is_lost = result.as_ref().is_err_and(|err| err.kind() == ErrorKind::Lost);
+        let in_time = self.terms.is_run() && returned_at.is_some() && !is_lost;
+        let is_awaited = self.terms.is_run() && outcome == Outcome::Succeeded;
         for Kept { ticket, renewals } in &mut kept {
             let gave_up = is_lost && ticket.is_given_up(self.margin());
             let loss = if gave_up { renewals.why_lost() } else { Loss::default() };
+            let awaited_until = is_awaited.then(|| ticket.end().timer);
             ticket.plan_release(cooldown, outcome, &output);
-            ticket.note_end(WorkEnd { errored, gave_up, loss, returned: returned_at });
+            ticket.note_end(WorkEnd { errored, gave_up, loss, returned: returned_at, in_time, awaited_until });
             if outcome == Outcome::Succeeded {
                 ticket.later_time = self.report_time();
             }
         }
-        let result = result.inspect_err(|err| self.log_loss(err)); // now, because the caller may drop the release
         let released = self.release(kept).await;
         if !is_lost && let Err(err) = &released {
             self.log_loss(err);
@@ -535,8 +543,7 @@ impl Hold {
         let lock = &kept.ticket;
         let closed = self.broker.cluster().problem().filter(|problem| problem.is(ErrorKind::Closed));
         let err = match (lock.stated_end(), closed) {
-            (Some(EndCause::DataLost), _) => Error::data_lost(ErrorKind::Lost),
-            (Some(EndCause::Forced), _) => Error::forced(ErrorKind::Lost),
+            (Some(cause), _) => Error::ended(ErrorKind::Lost, cause),
             (None, Some(closed)) => closed,
             (None, None) if lock.was_ended_early() => Error::new(ErrorKind::Lost, ENDED_EARLY),
             (None, None) => Error::new(ErrorKind::Lost, self.why_unrenewed(kept.renewals.why_lost())),
@@ -561,7 +568,7 @@ impl Hold {
         let mut releases = JoinSet::new();
         for Kept { ticket, renewals } in kept {
             drop(renewals);
-            let cooling = matches!(ticket.ending, Action::Release { cooldown, .. } if !cooldown.is_zero());
+            let cooling = ticket.ending.has_cooldown();
             let recording = self.terms.needs_record()
                 && matches!(ticket.ending, Action::Release { outcome: Outcome::Succeeded, .. });
             if !connected && !cooling && !recording {
@@ -569,21 +576,21 @@ impl Hold {
                 continue;
             }
             let broker = self.broker.clone();
+            // If the call is dropped, this task ends a moment later, and `close` must not miss its release.
+            let awaited = (broker.work_in_background(), broker.await_confirmation(ticket.shared_key(), &ticket.ending));
             releases.spawn(async move {
                 let (key, ending, later_time) = (ticket.shared_key().clone(), ticket.ending.clone(), ticket.later_time);
+                let _awaited = awaited;
                 let err = ticket.end_grant(if recording { RECORD_TIME } else { RELEASE_TIME }).await.err()?;
                 let failed = |kind, why: String| Error::new(kind, why).during("hold", &key, None, Duration::ZERO);
-                if err.kind() != ErrorKind::NotCurrent {
+                if err.kind() == ErrorKind::NoCooldown {
+                    return Some(err);
+                } else if err.kind() != ErrorKind::NotCurrent {
                     broker.release_later(key.clone(), ending, later_time);
-                } else if err.is(ErrorKind::DataLost) {
-                    return Some(Error::data_lost(ErrorKind::Lost).during("hold", &key, None, Duration::ZERO));
-                } else if err.end_cause() == Some(EndCause::Forced) {
-                    return Some(Error::forced(ErrorKind::Lost).during("hold", &key, None, Duration::ZERO));
+                } else if let Some(cause) = err.end_cause() {
+                    return Some(Error::ended(ErrorKind::Lost, cause).during("hold", &key, None, Duration::ZERO));
                 } else if !err.is(ErrorKind::Indeterminate) {
-                    return Some(failed(
-                        ErrorKind::Lost,
-                        "the server no longer knew the lock, perhaps because an admin released it".into(),
-                    ));
+                    return Some(failed(ErrorKind::Lost, ENDED_EARLY.into()));
                 }
                 let unconfirmed = |kind| failed(kind, err.why().into());
                 match (recording, cooling) {

@@ -148,7 +148,8 @@ impl Job {
     ///   pause to end.
     /// - [`ErrorKind::PeriodOver`]: the period ended before the work could start. Report this as a failure.
     /// - [`ErrorKind::NotRecorded`]: `work` succeeded, but no server confirmed that within 30 seconds. The broker
-    ///   keeps reporting it until the period is over, for at most 7 days, or until it is closed.
+    ///   keeps reporting it until the period is over, for at most 7 days. [`close`](crate::TicketBroker::close)
+    ///   waits for that until the lease ends. A later report still counts, unless another run has begun.
     /// - [`ErrorKind::Interrupted`]: `work` returned `Ok`, but the function of [`interrupted_if`](Self::interrupted_if)
     ///   returned true.
     /// - `Schedule`, `Zone`, `Clock`, `JobsFull` or `NoTakeover`: `work` was not called.

@@ -9,12 +9,13 @@ use std::{
 };
 
 use tokio::{
-    task::AbortHandle,
-    time::{Instant, sleep, sleep_until},
+    task::{AbortHandle, JoinSet},
+    time::{Instant, sleep, sleep_until, timeout},
 };
 
 use crate::{
     Error, Lock, Ticket, TicketBroker,
+    broker::RELEASE_TIME,
     loss::{Delay, Loss},
 };
 
@@ -127,6 +128,16 @@ impl Renewer {
     fn delay(&self) -> MutexGuard<'_, Delay> {
         self.delay.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Renews each lock at once, which ends those that the server refuses.
+pub(crate) async fn find_refused(kept: &[Kept]) {
+    let mut renewals = JoinSet::new();
+    for kept in kept {
+        let renewer = kept.renewals.renewer.clone();
+        renewals.spawn(async move { drop(renewer.broker.renew_lock(&renewer.lock, renewer.lease).await) });
+    }
+    drop(timeout(RELEASE_TIME, renewals.join_all()).await);
 }
 
 /// Waits until one of the futures is ready. Returns its position and its output.

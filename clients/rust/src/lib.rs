@@ -43,6 +43,7 @@ mod scheduler;
 mod session;
 mod skip;
 mod source;
+mod successes;
 mod terms;
 pub mod testing;
 mod ticket;

@@ -15,6 +15,7 @@ use crate::{
     cluster::Cluster,
     error::EndCause,
     key::check_key,
+    log,
     requests::{Action, Change, Changed, Confirmed},
     unanswered::{Sent, Unanswered},
     wire::extension::Outcome,
@@ -59,7 +60,7 @@ impl TicketBroker {
         if let Action::Release { cooldown, .. } = action {
             check_cooldown("cooldown", *cooldown).map_err(|err| err.during("release", key, None, Duration::ZERO))?;
         }
-        self.change(key, action, Instant::now() + within).await.map(drop)
+        self.change(key, action, Instant::now() + within).await
     }
 
     /// Extends the lease of the lock `key` that was granted with `token`, also by another process. See
@@ -75,7 +76,7 @@ impl TicketBroker {
     pub async fn renew(&self, key: &str, token: Token, lease: Duration) -> Result<(), Error> {
         let (key, lease) = (check_key(key)?, check_lease(lease)?);
         let renewal = Action::Renew { token, lease, trace: self.trace(), source: None };
-        self.change(&key, &renewal, Instant::now() + RELEASE_TIME).await.map(drop)
+        self.change(&key, &renewal, Instant::now() + RELEASE_TIME).await
     }
 
     /// Renews a lock of this broker. Returns the moment from which the new lease counts.
@@ -116,9 +117,15 @@ impl TicketBroker {
         result
     }
 
-    /// Sends a request, with retries until the deadline.
-    async fn change(&self, key: &Arc<str>, action: &Action, deadline: Instant) -> Result<Confirmed, Error> {
-        self.first_answer(key, action, deadline, &mut Unanswered::default()).await
+    /// Sends a request, with retries until the deadline. Fails with `NoCooldown` if a success is too late for its
+    /// cooldown.
+    async fn change(&self, key: &Arc<str>, action: &Action, deadline: Instant) -> Result<(), Error> {
+        let confirmed = self.first_answer(key, action, deadline, &mut Unanswered::default()).await?;
+        if confirmed.is_late && action.has_cooldown() {
+            let why = "the server recorded the success after the lease had ended, so no cooldown started";
+            return Err(Error::new(ErrorKind::NoCooldown, why).during("release", key, None, Duration::ZERO));
+        }
+        Ok(())
     }
 
     /// Like [`change`](Self::change), but leaves the attempts whose answers may still come in `others`.
@@ -163,11 +170,11 @@ impl TicketBroker {
                         // A server without an identity can't say so.
                         let is_stand_in = !broker.cluster.accepts(session.report().granting);
                         if cause == Some(EndCause::DataLost) || is_stand_in {
-                            return Err(Error::data_lost(ErrorKind::NotCurrent));
+                            return Err(Error::ended(ErrorKind::NotCurrent, EndCause::DataLost));
                         }
                         let retried = !action.is_renewal() && maybe_sent;
-                        if cause == Some(EndCause::Forced) && !retried {
-                            return Err(Error::forced(ErrorKind::NotCurrent));
+                        if let Some(cause) = cause.filter(|_| !retried) {
+                            return Err(Error::ended(ErrorKind::NotCurrent, cause));
                         }
                         let err = Error::new(ErrorKind::NotCurrent, "already released, or the lease expired");
                         return Err(if retried { err.because(ErrorKind::Indeterminate) } else { err });
@@ -228,8 +235,10 @@ impl TicketBroker {
 
     pub(crate) fn release_with(&self, place: OwnedSemaphorePermit, key: Arc<str>, action: Action, within: Duration) {
         let background = self.work_in_background();
+        let report = self.await_confirmation(&key, &action);
         self.0.runtime.spawn(async move {
             let Background(broker) = &background;
+            let _report = report;
             let closed = async {
                 broker.cluster().until_closing().await;
                 sleep(CLOSE_CANCEL_TIME).await;
@@ -239,10 +248,11 @@ impl TicketBroker {
                 () = closed, if matches!(&action, Action::Cancel(claim) if claim.terms.minimum.is_zero()) => return,
             };
             drop(place);
-            if let Err(err) = result
-                && err.kind() != ErrorKind::NotCurrent
-            {
-                tracing::warn!(error = %err, "the key may stay locked until its lease ends");
+            let Err(err) = result else { return };
+            match err.kind() {
+                ErrorKind::NotCurrent => {}
+                ErrorKind::NoCooldown => log::always("job may run again", &key, &err),
+                _ => tracing::warn!(error = %err, "the key may stay locked until its lease ends"),
             }
         });
     }

@@ -260,6 +260,18 @@ impl Action {
         matches!(self, Self::Renew { .. })
     }
 
+    pub fn has_cooldown(&self) -> bool {
+        matches!(self, Self::Release { cooldown, .. } if !cooldown.is_zero())
+    }
+
+    /// See [`WorkEnd::awaited_until`].
+    pub fn awaited_until(&self) -> Option<Instant> {
+        match self {
+            Self::Release { work, .. } => work.awaited_until,
+            _ => None,
+        }
+    }
+
     /// Reports whether the end of the lease has the same effect.
     pub fn is_plain_release(&self) -> bool {
         matches!(self, Self::Release { cooldown: Duration::ZERO, outcome: Outcome::Unreported, .. })
@@ -292,6 +304,8 @@ pub(crate) struct Confirmed {
     /// The moment before the request was sent.
     pub sent: Moment,
     pub stop: Option<Stop>,
+    /// The lease had expired, so the server has only recorded the success.
+    pub is_late: bool,
 }
 
 /// The outcome of an action.
@@ -529,6 +543,7 @@ impl State {
             (b'K', true) | (b'R', false) => Changed::Done(Confirmed {
                 sent: self.sent[at].sent.expect("it was sent"),
                 stop: Stop::from_reply(&fields),
+                is_late: fields.code == "late",
             }),
             (b'N', _) => Changed::NotCurrent { cause: EndCause::from_code(fields.code) },
             (b'F', _) => Changed::Rejected(failure(&fields)),

@@ -7,9 +7,13 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     pin::pin,
     task::Poll,
+    time::Duration,
 };
 
 use crate::{Error, ErrorKind, Job, Lock, log};
+
+/// A shorter cooldown or minimum keeps no host from repeating a run, and was probably given in the wrong unit.
+const SHORTEST_GUARD: Duration = Duration::from_secs(1);
 
 impl Job {
     /// Runs the job for a scheduler, and logs problems instead of returning them. It returns the work's value if the
@@ -17,9 +21,9 @@ impl Job {
     ///
     /// The job must say what keeps other hosts from repeating a run: [`schedule`](Self::schedule),
     /// [`once_per`](Self::once_per), [`cooldown`](Self::cooldown) or [`minimum`](crate::Hold::minimum). With only the
-    /// last two, the call doesn't wait for the lock by default. To run the work in each call on each host, use
-    /// [`every_call`](Self::every_call) instead. **Without one of these, the work never runs.** Each call then logs an
-    /// error, and also prints it to standard error.
+    /// last two, one must be at least a second, and the call doesn't wait for the lock by default. To run the work in
+    /// each call on each host, use [`every_call`](Self::every_call) instead. **Without one of these, the work never
+    /// runs.** Each call then logs an error, and also prints it to standard error.
     ///
     /// It skips the run if the job has already succeeded for this scheduled time or period. It logs a pause, an admin's
     /// stop, a lost lock, an outage, an `Err` and a panic. The messages go to `tracing`, or to standard error if there
@@ -35,13 +39,13 @@ impl Job {
     ) -> Option<T> {
         self.hold.terms.for_scheduler = true;
         let key = self.hold.keys.first().cloned().unwrap_or_default();
+        if let Err(why) = self.check_guard() {
+            log::mistake("job is invalid, and never runs", &key, &why);
+            return None;
+        }
         let only_cools_down = self.hold.terms.cools_down() && !self.timing.is_periodic();
         if only_cools_down {
             self.hold.try_by_default(); // a waiter would repeat the run when the cooldown ends
-        } else if !self.timing.is_periodic() && !self.runs_every_call {
-            let why = "every host would run it; set schedule, once_per, cooldown or minimum, or else every_call";
-            log::mistake("job is invalid, and never runs", &key, &why);
-            return None;
         }
 
         let mut has_started = false;
@@ -57,6 +61,21 @@ impl Job {
                 None
             }
         }
+    }
+
+    /// Fails if nothing keeps other hosts from repeating a run, and the caller hasn't chosen that.
+    fn check_guard(&self) -> Result<(), String> {
+        let terms = &self.hold.terms;
+        let guard = terms.cooldown.max(terms.minimum);
+        if self.timing.is_periodic() || self.runs_every_call || guard >= SHORTEST_GUARD {
+            return Ok(());
+        }
+        if guard.is_zero() {
+            let advice = "set schedule, once_per, cooldown or minimum, or else every_call";
+            return Err(format!("every host would run it; {advice}"));
+        }
+        let name = if guard == terms.cooldown { "cooldown" } else { "minimum" };
+        Err(format!("every host would run it; the {name} must be at least 1 s and at most 7 days, not {guard:?}"))
     }
 }
 

@@ -30,7 +30,7 @@ use std::{
 
 use tokio::sync::watch;
 
-use crate::{Lock, Stop, TicketBroker, broker::Broker};
+use crate::{Lock, Stop, TicketBroker, broker::Broker, error::EndCause};
 use table::{OPERATOR, Table};
 
 /// Returns a broker and its own new server.
@@ -84,7 +84,7 @@ impl Server {
         let mut tokens = Vec::new();
         self.table.send_modify(|table| tokens = table.revoke(key));
         assert!(!tokens.is_empty(), "revoke {key:?}: the lock is not held");
-        self.for_each_lock(&tokens, Lock::finish);
+        self.for_each_lock(&tokens, |lock| lock.finish_because(Some(EndCause::Forced)));
     }
 
     /// Asks all holders of a lock to stop. They notice at once: `hold` ends its work, releases the lock, and fails

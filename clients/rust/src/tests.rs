@@ -30,6 +30,7 @@ mod sharing;
 mod slow;
 mod source;
 mod stops;
+mod successes;
 mod testing;
 mod tickets;
 mod traces;
@@ -69,6 +70,7 @@ fn modules_import_only_those_before_them() {
         "session",
         "cluster",
         "unanswered",
+        "successes",
         "broker TicketBroker",
         "release",
         "ticket Ticket",

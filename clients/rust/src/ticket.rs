@@ -77,13 +77,14 @@ impl Ticket {
             gave_up: self.is_given_up(Duration::ZERO),
             loss: Loss::default(), // the program renews a ticket, or not, as it likes
             returned: Some(Instant::now()),
+            ..WorkEnd::default()
         }
     }
 
     /// Reports whether at most `margin` is left of the lease, for another reason than the broker's `close`.
     pub(crate) fn is_given_up(&self, margin: Duration) -> bool {
         let is_closed = || self.broker.cluster().problem().is_some_and(|problem| problem.is(ErrorKind::Closed));
-        self.remaining() <= margin && !is_closed()
+        self.remaining() <= margin && (self.stated_end().is_some() || !is_closed())
     }
 
     /// Releases the lock. This takes at most 5 s, including reconnects and retries.

@@ -346,6 +346,7 @@ mod tests {
             loss_time: number("loss_time"),
             held_by: text(fields, "held_by"),
             held_for: number("held_for"),
+            in_time: number("in_time"),
             holders: hex(text(fields, "holders")).leak(),
             claim: hex(text(fields, "claim")).try_into().ok(),
             stamp: hex(text(fields, "stamp")).try_into().ok(),

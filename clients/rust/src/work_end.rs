@@ -18,6 +18,10 @@ pub(crate) struct WorkEnd {
     pub loss: Loss,
     /// When the work returned. A future that was dropped has no such time, because a task that it awaited may still run.
     pub returned: Option<Instant>,
+    /// The work of a job returned while its lock was held, so its success counts even if it arrives after the lease.
+    pub in_time: bool,
+    /// For a job's success: the end of its lease. Until then, `close` waits for a confirmation.
+    pub awaited_until: Option<Instant>,
 }
 
 impl WorkEnd {
@@ -29,9 +33,11 @@ impl WorkEnd {
     }
 
     /// The milliseconds since the work returned, or 0 to say nothing. Rounding up would hide an overlap.
+    ///
+    /// A server ignores `in_time` without this time. Even a first attempt needs both, because it can be delayed.
     pub fn idle(self) -> u64 {
         match self.returned.map(|returned| returned.elapsed()) {
-            Some(idle) if self.gave_up || idle >= MIN_IDLE => (idle.as_millis() as u64).max(1),
+            Some(idle) if self.gave_up || self.in_time || idle >= MIN_IDLE => (idle.as_millis() as u64).max(1),
             _ => 0,
         }
     }

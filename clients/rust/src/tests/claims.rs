@@ -3,7 +3,7 @@
 use tokio::time::Instant;
 
 use super::lab::{Asked, HERE, Net, Peer, acquire, millis, open_serving, secs, settle, start};
-use crate::{ErrorKind, wire::extension::Frame};
+use crate::{ErrorKind, clock::tests::SLEPT, wire::extension::Frame};
 
 const STAMP: Option<[u8; 16]> = Some([9; 16]);
 
@@ -222,4 +222,34 @@ async fn try_once_is_not_held_by_the_lock_that_it_gives_back() {
     peer.send(b'T', &asked, 0).await;
     let err = hold.await.unwrap().unwrap_err();
     assert!(err.is(ErrorKind::Timeout) && !err.is(ErrorKind::Held), "{err}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiters_keep_their_places_after_the_server_has_closed_a_frozen_connection() {
+    for missed_grant in [false, true] {
+        let (broker, mut node, mut peer) = open_serving().await;
+        let mut waiters = Vec::new();
+        for place in 1..=3 {
+            start(broker.hold(["k"]));
+            let asked = peer.next('A', "k").await;
+            peer.frame(Frame { stamp: Some([place; 16]), ..asked.reply(b'Q') }).await;
+            waiters.push((asked, place));
+        }
+        settle().await;
+
+        // The process reads all this only after it has woken up.
+        if missed_grant {
+            peer.grant(&waiters[0].0, 7).await;
+        }
+        drop(peer);
+        SLEPT.set(SLEPT.get() + secs(20));
+
+        let mut peer = node.leader("\n").await;
+        for _ in 0..waiters.len() {
+            let again = peer.next('A', "k").await.fields();
+            let at = waiters.iter().position(|(first, _)| first.fields().claim == again.claim).expect("a new claim");
+            let (_, place) = waiters.remove(at);
+            assert_eq!((again.stamp, again.attempt), (Some([place; 16]), 2));
+        }
+    }
 }

@@ -5,7 +5,7 @@ use std::{future::pending, ops::RangeInclusive, time::Duration};
 use tokio::time::{advance, sleep};
 
 use super::lab::{Node, Peer, acquire, millis, open_serving, secs, settle};
-use crate::{TicketBroker, clock::tests::SLEPT};
+use crate::{ErrorKind, TicketBroker, clock::tests::SLEPT, wire::extension::Frame};
 
 const NO_ANSWER: u64 = 2;
 const STALLED: u64 = 3;
@@ -144,4 +144,42 @@ async fn no_reason_is_given_if_the_server_renews_another_lock() {
     };
     tokio::join!(other.renew(secs(30)), confirm).0.unwrap();
     want_loss(&mut peer, 0, 0..=0).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_error_blames_only_what_the_server_names() {
+    for (code, text) in [
+        ("grace_period", "the server ended the lock because it began a grace period after a crash"),
+        ("forced", "an admin released the lock"),
+        ("", "the server no longer knew the lock"),
+    ] {
+        for (refused, work) in [('K', secs(60)), ('R', secs(0))] {
+            let (broker, _node, mut peer) = open_serving().await;
+            let hold = tokio::spawn(broker.hold(["k"]).run(move |_| sleep(work)));
+            peer.answer('A', "k", b'A').await;
+            let asked = peer.next(refused, "k").await;
+            peer.frame(Frame { token: 7, code, ..asked.reply(b'N') }).await;
+            let err = hold.await.unwrap().unwrap_err();
+            assert_eq!(err.to_string(), format!(r#"hold "k": lock lost: {text}"#));
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_key_that_an_admin_is_releasing_is_given_up() {
+    let (broker, _node, mut peer) = open_serving().await;
+    let hold = tokio::spawn(broker.hold(["a", "b", "untouched"]).run(|_| pending::<()>()));
+    let mut releases = Vec::new();
+    while releases.len() < 3 {
+        let asked = peer.read().await.unwrap();
+        match asked.op {
+            b'A' => peer.grant(&asked, asked.owner).await,
+            b'K' if asked.key == "untouched" => peer.send(b'K', &asked, asked.token).await,
+            b'K' => peer.frame(Frame { token: asked.token, code: "forced", ..asked.reply(b'N') }).await,
+            _ => releases.push((asked.fields().key, asked.fields().gave_up, asked.fields().idle)),
+        }
+    }
+    releases.sort();
+    assert_eq!(releases, [("a", 1, 0), ("b", 1, 0), ("untouched", 0, 0)]);
+    assert_eq!(hold.await.unwrap().unwrap_err().kind(), ErrorKind::Lost);
 }

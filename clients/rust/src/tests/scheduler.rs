@@ -129,3 +129,20 @@ async fn a_job_that_never_runs_is_logged_as_an_error() {
     assert_eq!(broker.hold(["k"]).job().run_or_skip(async |_| Ok::<_, String>(())).await, None);
     assert!(levels.try_iter().any(|level| level == Level::ERROR));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_guard_below_a_second_is_refused_unless_the_job_has_another() {
+    let short = Duration::from_millis(60);
+    let (broker, _server) = crate::testing::start();
+    for (job, runs) in [
+        (broker.hold(["a"]).job().cooldown(short), false),
+        (broker.hold(["b"]).minimum(short).job(), false),
+        (broker.hold(["c"]).minimum(short).job().cooldown(short), false),
+        (broker.hold(["d"]).minimum(secs(1)).job().cooldown(short), true),
+        (broker.hold(["e"]).job().cooldown(short).every_call(), true),
+        (broker.hold(["f"]).job().cooldown(short).schedule("@daily").zone("UTC"), true),
+    ] {
+        let name = format!("{job:?}");
+        assert_eq!(job.run_or_skip(async |_| Ok::<_, String>(())).await.is_some(), runs, "{name}");
+    }
+}

@@ -142,6 +142,7 @@ pub(crate) struct Frame<'a> {
     pub loss_time: u64,
     pub held_by: &'a str,
     pub held_for: u64,
+    pub in_time: u64,
 }
 
 impl<'a> Frame<'a> {
@@ -225,6 +226,7 @@ impl<'a> Frame<'a> {
         field(out, 182, number(self.loss_time));
         field(out, 184, text(self.held_by));
         field(out, 185, number(self.held_for));
+        field(out, 186, number(self.in_time));
         let length = (out.len() - start - 3) as u16;
         if self.kind == b'R' && usize::from(length) > MAX_SHORT_REQUEST {
             out[start] = b'Y';
@@ -331,6 +333,7 @@ impl<'a> Frame<'a> {
                 182 => self.loss_time = number()?,
                 184 => self.held_by = text()?,
                 185 => self.held_for = number()?,
+                186 => self.in_time = number()?,
                 _ => {}
             }
         }
