@@ -88,6 +88,7 @@ type call struct {
 	released *Ticket        // release: nil if the caller only has the token
 	isLate   bool           // release: its lock is already lost
 	isReport bool           // release: it goes on in the background, to prevent a repeat
+	reserve  time.Duration  // renew: replaces lease
 	fields   *wire.Fields   // query: those of the request, and then those of the answer
 	trace    *traceParent   // acquire, release; nil outside a trace
 
@@ -117,8 +118,9 @@ type call struct {
 	cancelled *fault        // outcome if the server confirms the cancel; nil if not cancelled
 	giveUpAt  time.Duration // when the caller stops waiting for the answer to the cancel
 
-	fault   *fault       // the outcome; nil means success
-	blocker wire.Blocker // acquire: whom its T names
+	fault    *fault        // the outcome; nil means success
+	blocker  wire.Blocker  // acquire: whom its T names
+	reserved time.Duration // renew: what is left of the lock's reservation
 }
 
 // nodeAddr returns the address of the last session that handled c, or "".
@@ -184,6 +186,8 @@ func (c *call) params() string {
 	switch {
 	case c.with.Cooldown > 0:
 		return "cooldown " + c.with.Cooldown.String()
+	case c.reserve != 0:
+		return "for " + c.reserve.String()
 	case c.op == wire.OpRelease, c.op == wire.OpCancel, c.isQuery():
 		return ""
 	case c.op == wire.OpRenew, c.endless():

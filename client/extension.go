@@ -16,7 +16,7 @@ func (s *session) handleState(x *wire.Fields, now time.Duration) {
 	s.extended, s.node.extended = true, true
 	s.levelErr = nil // a node that doesn't serve may be at any level
 	if x.Serving {
-		s.levelErr = clienthook.CheckLevel(x.Level)
+		s.levelErr = clienthook.CheckLevelFor(&s.b.cfg.configHook, x.Level)
 		s.endNegotiation()
 	}
 	if s.leader != "" { // a single server has no successor
@@ -41,9 +41,8 @@ func (s *session) endNegotiation() {
 // needsExtension reports whether c has fields, or needs those of its reply.
 func (s *session) needsExtension(c *call) bool {
 	expectsStop := c.op == wire.OpRenew && c.ticket != nil && c.ticket.stoppable // only an extended K can have it
-	asksForBlocker := c.op == wire.OpAcquire && clienthook.NamesBlocker(&s.b.cfg.configHook)
 	hasFields := c.hasClaim() || c.trace != nil || c.with != ReleaseOptions{} || c.isQuery()
-	return hasFields || expectsStop || asksForBlocker
+	return hasFields || expectsStop || c.reserve != 0
 }
 
 // mustNegotiate reports whether the form of c depends on an answer that has not arrived. If so, it
@@ -79,6 +78,7 @@ func (s *session) mayExtend(c *call) bool {
 // appendExtended appends c as an extended request. wait is the wait of an acquire.
 func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) []byte {
 	x := wire.Fields{Lease: time.Duration(c.lease) * time.Second, Wait: wait, Cooldown: c.cooldownAt(now)}
+	x.Reserve = c.reserve
 	x.Outcome, x.Exit = uint64(c.with.Outcome), uint64(c.with.Code)
 	x.Output = c.with.Output[max(len(c.with.Output)-wire.MaxOutput, 0):]
 	if c.trace != nil {

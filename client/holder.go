@@ -45,6 +45,7 @@ type holder struct {
 	lossLogged sync.Once
 
 	forHandle       bool          // it is a call of Lock
+	endsWhenBusy    bool          // it is the try of a script, which learns at once that the server is busy
 	forCommand      bool          // the caller is "ticketing run"
 	forScheduler    bool          // it is the call of a Job
 	assumedEnd      time.Duration // with a Job's schedule: when the wait must end at the earliest; 0 after an answer
@@ -287,7 +288,7 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 		}
 		last = err
 		switch {
-		case ctx.Err() != nil || !worthRetrying(err), held && h.options.Try:
+		case ctx.Err() != nil || !worthRetrying(err), held && h.options.Try, decided && h.endsWhenBusy:
 			return nil, err
 		case held && now-began >= min(wait, maxPlainWait):
 			continue // rejoin the queue

@@ -19,7 +19,7 @@ type (
 
 // setHooks creates the hook of b, and the one that its tickets copy.
 func (b *Broker) setHooks() {
-	b.brokerHook = clienthook.NewBrokerHook(b.queryForCommand, b.termsOf, linker{b})
+	b.brokerHook = clienthook.NewBrokerHook(b.queryForCommand, b.termsOf, linker{b}, script{b})
 	var logger *slog.Logger
 	if b.hasLogger {
 		logger = b.cfg.Logger

@@ -54,6 +54,21 @@ type Observation struct {
 // An observation can be outdated by the time it arrives, so it never replaces holding the lock.
 func (b *Broker) Observe(ctx context.Context, key string) iter.Seq2[Observation, error] {
 	return func(yield func(Observation, error) bool) {
+		for x, err := range b.observe(ctx, key) {
+			var seen Observation
+			if err == nil {
+				seen = observationOf(x)
+			}
+			if !yield(seen, err) {
+				return
+			}
+		}
+	}
+}
+
+// observe is Observe with the server's answers, which are nil after an error.
+func (b *Broker) observe(ctx context.Context, key string) iter.Seq2[*wire.Fields, error] {
+	return func(yield func(*wire.Fields, error) bool) {
 		var version uint64 // of the caller's state; 0 if it has none
 		var wait time.Duration
 		cutOff, pause := false, holdRetryFirst
@@ -61,16 +76,16 @@ func (b *Broker) Observe(ctx context.Context, key string) iter.Seq2[Observation,
 			x, err := b.observeOnce(ctx, key, observeRequest{version: version, wait: wait})
 			switch {
 			case err == nil:
-				if x.Version != version && !yield(observationOf(x), nil) {
+				if x.Version != version && !yield(x, nil) {
 					return
 				}
 				version, wait, cutOff, pause = x.Version, observeWait, false, holdRetryFirst
 				continue
 			case !worthRetrying(err):
-				yield(Observation{}, err)
+				yield(nil, err)
 				return
 			case !cutOff && !errors.Is(err, errCrowded): // a crowded server still answers without a wait
-				if version, cutOff = 0, true; !yield(Observation{}, fmt.Errorf("%w: %w", ErrCutOff, err)) {
+				if version, cutOff = 0, true; !yield(nil, fmt.Errorf("%w: %w", ErrCutOff, err)) {
 					return
 				}
 			}

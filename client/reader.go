@@ -116,6 +116,9 @@ func (s *session) handleReply(r wire.Reply, now instant) {
 // handleAcquireReply handles A, T, B, Q, D and the answers to queries.
 func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 	c := s.sentOwners.get(r.Owner)
+	if c == nil && r.Op == wire.OpBusy {
+		c = s.sentRelease(r.Owner) // the renewal of a reservation during a grace period
+	}
 	if c == nil || c.key != r.Text {
 		s.unexpectedReply(r, now.mono)
 		return
@@ -234,6 +237,9 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 	}
 	if f == dataLost && c.ticket == nil && c.purpose == forCaller {
 		f = unknownToken
+	}
+	if r.Op == wire.OpRenew && r.Ext != nil {
+		c.reserved = r.Ext.Reserve
 	}
 	if r.Op == wire.OpRenew && r.Ext != nil && r.Ext.Stop {
 		s.b.noteStop(s.b.renewedTicket(c), r.Ext.Intervention)

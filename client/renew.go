@@ -24,7 +24,8 @@ func (t *Ticket) Renew(ctx context.Context, lease time.Duration) error {
 		}
 		return &callError{op: "renew", key: t.key, fault: f}
 	}
-	return t.b.renew(ctx, t.key, t.token, lease, t)
+	_, err := t.b.renew(ctx, renewRequest{key: t.key, token: t.token, lease: lease, ticket: t})
+	return err
 }
 
 // Renew extends the lease of the lock on key that was granted with token. The lock may have
@@ -32,28 +33,43 @@ func (t *Ticket) Renew(ctx context.Context, lease time.Duration) error {
 // lease and the errors, see [Ticket.Renew]. After ErrNotCurrent, a ticket of this broker with
 // the same token has ended.
 func (b *Broker) Renew(ctx context.Context, key string, token uint64, lease time.Duration) error {
-	return b.renew(ctx, key, token, lease, nil)
+	_, err := b.renew(ctx, renewRequest{key: key, token: token, lease: lease})
+	return err
 }
 
-func (b *Broker) renew(ctx context.Context, key string, token uint64, lease time.Duration, ticket *Ticket) error {
+// renewRequest has the parameters of one renewal by a caller.
+type renewRequest struct {
+	key     string
+	token   uint64
+	lease   time.Duration
+	reserve time.Duration // replaces lease if it isn't 0
+	ticket  *Ticket       // nil if the caller only has the token
+}
+
+// renew returns what is left of the lock's reservation, or 0 for another lock.
+func (b *Broker) renew(ctx context.Context, r renewRequest) (reserved time.Duration, err error) {
 	began := b.clock.mono()
 	c := b.calls.Get().(*call)
 	defer b.recycle(c)
-	c.op, c.key, c.token, c.ticket, c.began = wire.OpRenew, key, token, ticket, began
-	bad := checkLease(lease)
-	if bad == nil && ticket == nil {
-		bad = b.checkKey(key)
+	c.op, c.key, c.token, c.ticket, c.began = wire.OpRenew, r.key, r.token, r.ticket, began
+	c.reserve = r.reserve
+	var bad *fault
+	if r.reserve == 0 {
+		bad = checkLease(r.lease)
+	}
+	if bad == nil && r.ticket == nil {
+		bad = b.checkKey(r.key)
 	}
 	switch {
 	case bad != nil:
-	case token == 0:
+	case r.token == 0:
 		bad = &fault{kind: ErrNotCurrent, detail: "token 0 is never valid"}
 	case ctx.Err() != nil:
 		bad = &fault{kind: ErrCancelled, cause: ctx.Err()}
 	default:
-		c.lease, c.deadline = uint8(seconds(lease)), began+releaseTimeout
-		if ticket != nil {
-			c.deadline = time.Duration(ticket.endMono.Load())
+		c.lease, c.deadline = uint8(seconds(r.lease)), began+releaseTimeout
+		if r.ticket != nil {
+			c.deadline = time.Duration(r.ticket.endMono.Load())
 		}
 		b.mu.Lock()
 		if b.closing {
@@ -68,11 +84,11 @@ func (b *Broker) renew(ctx context.Context, key string, token uint64, lease time
 	} else {
 		c.fault = bad
 	}
-	err := c.error(b.clock.mono())
+	err = c.error(b.clock.mono())
 	if b.cfg.Events != nil {
-		b.cfg.Events(Event{Kind: EventRenew, Key: key, Node: c.nodeAddr(), Took: b.clock.mono() - began, Err: err})
+		b.cfg.Events(Event{Kind: EventRenew, Key: r.key, Node: c.nodeAddr(), Took: b.clock.mono() - began, Err: err})
 	}
-	return err
+	return c.reserved, err
 }
 
 // applyRenewal handles the server's answer to the renewal of a ticket, which was read at now.

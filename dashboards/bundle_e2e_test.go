@@ -133,7 +133,7 @@ func TestThePrintedStepsMonitorTwoNewClusters(t *testing.T) {
 	p.job = "ticketing-shop"
 	asApp := "--client-file=" + b.path("clients/app/client.json")
 	b.mustExit(0, "acquire", asApp, "checkout", "--lease", "250s")
-	testcluster.Run(t, b.command("acquire", asApp, "checkout", "--wait", "250s"))
+	testcluster.Run(t, b.command("acquire", asApp, "checkout", "--lease=30s", "--wait", "250s"))
 	p.awaitPanels(grafana, map[string]string{
 		"Leader":                          "serving: green",
 		"Nodes not ready":                 "none: green",

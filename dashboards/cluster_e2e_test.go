@@ -84,7 +84,7 @@ func (c *cluster) runJob(key string, exit int) {
 func (c *cluster) loseLock(key string) {
 	c.t.Helper()
 	token, firstErr := c.command("acquire", key, "--lease", "12s").Output() // the grant must arrive in time
-	secondErr := c.command("acquire", key, "--wait", "60s").Run()
+	secondErr := c.command("acquire", key, "--lease=30s", "--wait", "60s").Run()
 	if firstErr != nil || secondErr != nil {
 		c.t.Fatal(firstErr, secondErr)
 	}

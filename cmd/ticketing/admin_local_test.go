@@ -41,7 +41,7 @@ func TestTLSFailureIsNotCalledUnreachable(t *testing.T) {
 	s.StartTLS()
 	defer s.Close()
 	addr := s.Listener.Addr().String()
-	for _, args := range [][]string{{"status", "--admin", s.URL}, {"acquire", "key", "--tls", "--addr", addr}} {
+	for _, args := range [][]string{{"status", "--admin", s.URL}, {"acquire", "key", "--lease=30s", "--tls", "--addr", addr}} {
 		got := clitest.Run(t, nil, args...).String()
 		wrongAdvice := strings.Contains(got, "No server is reachable") || strings.Contains(got, "is running")
 		if wrongAdvice || !strings.Contains(got, "the TLS handshake failed") {

@@ -179,7 +179,7 @@ func (c *agingCluster) clientConfig() client.Config {
 func (c *agingCluster) acquireCommand() []string {
 	cfg := c.clientConfig()
 	return []string{
-		"acquire", "key", "--addr", strings.Join(cfg.Addrs, ","), "--token-file", cfg.TokenFile,
+		"acquire", "key", "--lease=30s", "--addr", strings.Join(cfg.Addrs, ","), "--token-file", cfg.TokenFile,
 		"--ca", cfg.TLS.CAFile, "--cert", cfg.TLS.CertFile, "--key", cfg.TLS.KeyFile,
 	}
 }

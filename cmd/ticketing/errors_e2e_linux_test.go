@@ -13,7 +13,7 @@ import (
 // If a signal interrupts a waiting command, the error names the signal.
 func TestErrorNamesTheSignal(t *testing.T) {
 	t.Parallel()
-	for _, command := range [][]string{{"run", "k", "--wait", "100s", "--", "true"}, {"acquire", "k", "--wait", "100s"}} {
+	for _, command := range [][]string{{"run", "k", "--wait", "100s", "--", "true"}, {"acquire", "k", "--lease=30s", "--wait", "100s"}} {
 		s := clitest.StartServer(t)
 		clitest.AcquireToken(t, s.Env(), "k", "--lease", "250s")
 		cmd := clitest.Command(s.Env(), command...)

@@ -94,7 +94,7 @@ func TestPrintedHintsReachTheSameServer(t *testing.T) {
 		}
 	}
 
-	r := clitest.Run(t, nil, "acquire", "held", "--try", "--addr", s.Addr)
+	r := clitest.Run(t, nil, "acquire", "held", "--lease=30s", "--try", "--addr", s.Addr)
 	if !strings.Contains(r.Stderr, "ticketing holder --addr '"+s.Addr+"' held\n") {
 		t.Errorf("got %v", r)
 	}

@@ -76,7 +76,7 @@ func TestEveryFileWorksAsPeopleSaveIt(t *testing.T) {
 
 			for token, hint := range map[string]string{`"secret"`: "quotes", "app=secret": "name=TOKEN", "# app\nsecret": "several lines", strings.Repeat("x", 5000): "4096 bytes"} {
 				file := clitest.WriteFile(t, "token", change(token))
-				for _, args := range [][]string{{"acquire", "k", "--ca", ca, "--token-file", file}, append(locks, file)} {
+				for _, args := range [][]string{{"acquire", "k", "--lease=30s", "--ca", ca, "--token-file", file}, append(locks, file)} {
 					if r := clitest.Run(t, s.Env(), args...); r.Code == 0 || !strings.Contains(r.Stderr, hint) || strings.Contains(r.Stderr, "secret") {
 						t.Errorf("%s: want %q, got %v", args[0], hint, r)
 					}
@@ -159,7 +159,7 @@ func TestHugeFilesAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, line := range []string{
-		"acquire k --addr ADDR --token-file FILE", "acquire k --addr ADDR --ca FILE", "acquire k --addr ADDR --tls --cert FILE --key FILE",
+		"acquire k --lease 30s --addr ADDR --token-file FILE", "acquire k --lease 30s --addr ADDR --ca FILE", "acquire k --lease 30s --addr ADDR --tls --cert FILE --key FILE",
 		"status --admin https://ADDR --ca FILE", "status --node ADDR --cert FILE --key FILE --ca FILE", "appliance update FILE --admin https://ADDR",
 		"check-config FILE", "generate render FILE", "admin credential list --file FILE",
 	} {

@@ -11,7 +11,7 @@ import (
 func TestAMissingClientTokenIsNotCalledRejected(t *testing.T) {
 	s := clitest.StartServerWith(t, []string{"TICKETING_CLIENT_TOKENS=a-long-enough-client-token"})
 	for _, line := range []string{
-		"acquire k", "renew k 7", "release k 7", "holder k", "bench --count 1", "run k -- true", "run k --watch-only -- true",
+		"acquire k --lease 30s", "renew k 7", "release k 7", "holder k", "bench --count 1", "run k -- true", "run k --watch-only -- true",
 	} {
 		t.Run(line, func(t *testing.T) {
 			t.Parallel()

@@ -23,11 +23,13 @@ func TestUsageErrors(t *testing.T) {
 		{"problems", "problems --since 2h"},
 		{"unknown-flag", "acquire k --lese 3s"},
 		{"acquire-without-key", "acquire"},
-		{"acquire-bad-duration", "acquire k --wait 5"},
-		{"acquire-two-tokens", "acquire k --token a --token-file b"},
-		{"acquire-ca-and-no-check", "acquire k --ca f --insecure-skip-verify"},
-		{"acquire-cert-without-key", "acquire k --tls --cert f"},
-		{"acquire-cert-without-tls", "acquire k --cert f --key f"},
+		{"acquire-without-duration", "acquire order-42"},
+		{"acquire-for-too-long", "acquire k --for 8d"},
+		{"acquire-bad-duration", "acquire k --lease 30s --wait 5"},
+		{"acquire-two-tokens", "acquire k --lease 30s --token a --token-file b"},
+		{"acquire-ca-and-no-check", "acquire k --lease 30s --ca f --insecure-skip-verify"},
+		{"acquire-cert-without-key", "acquire k --lease 30s --tls --cert f"},
+		{"acquire-cert-without-tls", "acquire k --lease 30s --cert f --key f"},
 		{"release-without-token", "release k"},
 		{"release-bad-token", "release k seven"},
 		{"release-token-zero", "release k 0"},
@@ -41,7 +43,7 @@ func TestUsageErrors(t *testing.T) {
 		{"run-minimum-too-long", "run k --minimum 8d -- true"},
 		{"release-cooldown-too-long", "release k 1 --cooldown 8d"},
 		{"run-cooldown-and-long-wait", "run k --cooldown 1m -- true"},
-		{"acquire-try-and-wait", "acquire k --try --wait 3s"},
+		{"acquire-try-and-wait", "acquire k --lease 30s --try --wait 3s"},
 		{"renew-without-token", "renew k"},
 		{"run-kill-after-negative", "run k --kill-after -1s -- true"},
 		{"run-no-such-command", "run k -- no-such-command-anywhere"},
@@ -128,7 +130,7 @@ func TestAMistypedFlagGetsASuggestion(t *testing.T) {
 
 func TestTheErrorForAnInvalidKeyHasNoAdviceForGoProgrammers(t *testing.T) {
 	_, server := clienttest.Start(t)
-	for command, rest := range map[string][]string{"acquire": nil, "holder": nil, "release": {"7"}, "renew": {"7"}, "run": {"--", "true"}} {
+	for command, rest := range map[string][]string{"acquire": {"--lease=30s"}, "holder": nil, "release": {"7"}, "renew": {"7"}, "run": {"--", "true"}} {
 		got := inProcess(t, append([]string{command, "a b", "--addr", server.Addr()}, rest...)...).String()
 		if !strings.Contains(got, "1 to 128 bytes") || strings.Contains(got, "KeyFor") {
 			t.Errorf("%s: %s", command, got)

@@ -83,7 +83,7 @@ func updateTrial(t *testing.T) {
 	})
 	s.check("the update opens no port, and still requires the client token", answerTime, func() {
 		s.checkPorts(5225, 5227, 5280)
-		s.must("! ticketing acquire stranger --try --addr $host:5225", "token")
+		s.must("! ticketing acquire stranger --lease 30s --try --addr $host:5225", "token")
 	})
 	s.check("a power failure during writes keeps the locks", bootTime, func() {
 		s.keepsLock(trialClient, func() {

@@ -137,7 +137,7 @@ func (a *admin) whileHolding(key string, disturb func()) {
 
 	disturb()
 
-	a.expectRefusal(isHeld, as("app", "acquire --try "+key))
+	a.expectRefusal(isHeld, as("app", "acquire --lease 30s --try "+key))
 	a.must("kubectl exec client -- touch /%s.end", key)
 	a.await("exit code", log)
 	out := a.must("%s", log)

@@ -27,7 +27,7 @@ func installNewBundle(a *admin) {
 	a.startClient()
 
 	a.acquire("app", "first")
-	a.expectRefusal(isHeld, as("billing", "acquire --try first"))
+	a.expectRefusal(isHeld, as("billing", "acquire --lease 30s --try first"))
 	a.expect("0\n0\n0", ofPods("{..restartCount}"))
 }
 
@@ -113,11 +113,11 @@ func backUpAndRestore(a *admin) {
 	a.must("%s", strings.Replace(a.readme("Restore", "snapshot restore"), "FILE", "locks.snapshot", 1))
 
 	a.await(strconv.FormatUint(saved, 10), a.operate("locks show saved --json"))
-	a.expectRefusal("grace period", as("app", "acquire --try unsaved"))
+	a.expectRefusal("grace period", as("app", "acquire --lease 30s --try unsaved"))
 	a.awaitHealthy()
 	next := a.acquire("app", "unsaved")
 	if next <= unsaved {
 		a.t.Errorf("the fencing token went from %d to %d", unsaved, next)
 	}
-	a.expectRefusal("authentication failed", as("billing", "acquire restored"))
+	a.expectRefusal("authentication failed", as("billing", "acquire restored --lease 30s"))
 }

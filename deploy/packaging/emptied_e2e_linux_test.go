@@ -31,7 +31,7 @@ func TestPackagedServerWaitsAfterLosingItsData(t *testing.T) {
 	m.run("dpkg --install " + packageFile + " && systemctl start ticketing && ticketing acquire job --lease 250s" + withToken)
 
 	m.run("systemctl stop ticketing; find /var/lib/ticketing -mindepth 1 -delete; systemctl start ticketing")
-	m.run("! ticketing acquire job --try" + withToken)
+	m.run("! ticketing acquire job --lease 30s --try" + withToken)
 	m.wantWait("has served before")
 }
 

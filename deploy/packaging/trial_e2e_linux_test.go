@@ -108,7 +108,7 @@ func (m *machine) wantHeld() {
 	m.t.Helper()
 	m.await("ticketing status")
 	m.shows("ticketing status", "healthy")
-	m.enter(useClientFile, "ticketing renew held $(cat held.token) --lease 250s", "! ticketing acquire held --try")
+	m.enter(useClientFile, "ticketing renew held $(cat held.token) --lease 250s", "! ticketing acquire held --lease 30s --try")
 }
 
 // lastSuccess describes that of the job which runs each minute. It is empty before the first.
@@ -247,5 +247,5 @@ func TestLargerClusterSetsTheTrialAside(t *testing.T) {
 
 	a.await("(ticketing status || true) | tee status | grep 'grace period'")
 	a.enter("! grep -w lost status")
-	a.shows("! ticketing acquire held --try --client-file locks/clients/app/client.json", "Nothing was acquired")
+	a.shows("! ticketing acquire held --lease 30s --try --client-file locks/clients/app/client.json", "Nothing was acquired")
 }

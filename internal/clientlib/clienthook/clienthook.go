@@ -23,18 +23,20 @@ type Broker[Options any] interface {
 
 // BrokerHook has the private operations of one broker.
 type BrokerHook[Options any] struct {
-	query func(context.Context, wire.Request) (*wire.Fields, error)
-	terms func(key string, options Options) (wire.Options, error)
-	links Linker
+	query  func(context.Context, wire.Request) (*wire.Fields, error)
+	terms  func(key string, options Options) (wire.Options, error)
+	links  Linker
+	script Script
 }
 
-// NewBrokerHook returns a hook with a broker's implementations of Query, Terms and LinkerOf.
+// NewBrokerHook returns a hook with a broker's implementations of Query, Terms, LinkerOf and ScriptOf.
 func NewBrokerHook[Options any](
 	query func(context.Context, wire.Request) (*wire.Fields, error),
 	terms func(key string, options Options) (wire.Options, error),
 	links Linker,
+	script Script,
 ) BrokerHook[Options] {
-	return BrokerHook[Options]{query: query, terms: terms, links: links}
+	return BrokerHook[Options]{query: query, terms: terms, links: links, script: script}
 }
 
 func (h *BrokerHook[Options]) hook() *BrokerHook[Options] { return h }

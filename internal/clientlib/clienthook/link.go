@@ -14,10 +14,10 @@ type Config interface {
 
 // ConfigHook has the private settings of a broker.
 type ConfigHook struct {
-	command      bool
-	manual       bool
-	namesBlocker bool
-	known        *clientfile.File
+	command  bool
+	manual   bool
+	reserves bool
+	known    *clientfile.File
 }
 
 func (h *ConfigHook) hook() *ConfigHook { return h }
@@ -28,13 +28,6 @@ func SetCommand(c Config) { c.hook().command = true }
 // IsCommand reports whether SetCommand or SetManual was called.
 func IsCommand(c Config) bool { return c.hook().command }
 
-// SetNamesBlocker makes Broker.Acquire send extended requests, whose refusals name the holder. The first one then
-// waits for the server to say that it supports them.
-func SetNamesBlocker(c Config) { c.hook().namesBlocker = true }
-
-// NamesBlocker reports whether SetNamesBlocker was called.
-func NamesBlocker(c Config) bool { return c.hook().namesBlocker }
-
 // SetManual makes client.New return a broker that has no connections and no goroutines. Use only Terms and LinkerOf with it, and
 // don't close it. known may be nil; otherwise it replaces a client file that can no longer be read.
 func SetManual(c Config, known *clientfile.File) {
@@ -44,10 +37,7 @@ func SetManual(c Config, known *clientfile.File) {
 // IsManual reports whether SetManual was called.
 func IsManual(c Config) bool { return c.hook().manual }
 
-// SetKnownFile sets what replaces a client file that can no longer be read. It may be nil.
-func SetKnownFile(c Config, known *clientfile.File) { c.hook().known = known }
-
-// KnownFile returns the file that SetManual or SetKnownFile was given, or nil.
+// KnownFile returns the file that SetManual was given, or nil.
 func KnownFile(c Config) *clientfile.File { return c.hook().known }
 
 // Linker opens single connections with the settings of a manual broker.

@@ -14,6 +14,7 @@ var announced []string
 // removedNames match the names of the latest release whose removal the changelog's upgrade steps announce.
 var removedNames = []*regexp.Regexp{
 	regexp.MustCompile(`^described admin get /overview .* \.upgrade\.can_roll_back `),
+	regexp.MustCompile(`^exit 3 acquire k --wait 0s$`), // it needs --lease or --for
 }
 
 func isRemovalAnnounced(name string) bool {

@@ -53,7 +53,7 @@ namespace = [
 		"TICKETING_ADDR=" + s.addr, "TICKETING_TOKEN=" + clientToken, "TICKETING_ADMIN=" + s.admin, "TICKETING_ADMIN_CREDENTIAL=" + s.token,
 	}
 	testenv.Await(o.t, "the single server", func() bool {
-		_, _, code := s.run("acquire first --wait 5s")
+		_, _, code := s.run("acquire first --lease 30s --wait 5s")
 		return code == 0
 	})
 	testenv.Await(o.t, "the first message to the webhook", func() bool { return len(posts) > 0 })

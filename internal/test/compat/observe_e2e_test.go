@@ -205,15 +205,17 @@ func (o *observer) serve() {
 
 // use leaves the key k with a past grant, a holder and a waiter.
 func (o *observer) use() {
-	o.result("release", fmt.Sprint("k ", o.result("acquire", "k --wait 30s")["token"]))
+	o.result("release", fmt.Sprint("k ", o.result("acquire", "k --lease 30s --wait 30s")["token"]))
 	// The reason has characters that only some releases escape in the audit log.
 	o.ask("/api/v1/actions/force-release", `{"key":"k","token":"1","reason":"stuck \u26a0\ufe0f e\u0301\u00a0<job>"}`)
 	token := o.result("acquire", "k --lease 250s --wait 30s")["token"]
-	for _, line := range []string{"acquire k --wait 0s", "acquire", "release k 1", "members remove nobody" + node, "check-config missing.toml"} {
+	for _, line := range []string{
+		"acquire k --lease 30s --wait 0s", "acquire", "release k 1", "members remove nobody" + node, "check-config missing.toml",
+	} {
 		_, _, code := o.run(line)
 		o.note("exit", fmt.Sprint(code), line)
 	}
-	o.start("acquire k --wait 190s") // a longer wait could be that of a standby
+	o.start("acquire k --lease 30s --wait 190s") // a longer wait could be that of a standby
 	testenv.Await(o.t, "the waiter", func() bool {
 		answer, _ := o.ask("/api/v1/overview", "")
 		return strings.Contains(answer, `"contended":[{`)

@@ -64,7 +64,7 @@ func TestClientFileInEveryLibrary(t *testing.T) {
 	public.CA, public.TLS = "", true
 	publicEnv, _ := clientFileEnv(t, public)
 	testenv.Await(t, "the refusal of the leader", func() bool {
-		r := ticketing(t, append(publicEnv, "SSL_CERT_FILE="+c.CAFile), "acquire", "public", "--wait", "1s")
+		r := ticketing(t, append(publicEnv, "SSL_CERT_FILE="+c.CAFile), "acquire", "public", "--lease=30s", "--wait", "1s")
 		return strings.Contains(r.Log(), leader.Addr+": not in the client file")
 	})
 
@@ -91,7 +91,7 @@ func TestClientFileInEveryLibrary(t *testing.T) {
 	for _, d := range drivers {
 		d.release()
 	}
-	if r := ticketing(t, oldEnv, "acquire", "old"); !strings.Contains(r.Log(), "client.json may be outdated") {
+	if r := ticketing(t, oldEnv, "acquire", "old", "--lease=30s"); !strings.Contains(r.Log(), "client.json may be outdated") {
 		t.Errorf("the old file: %s", r.Log())
 	}
 	mustAcquire(t, newEnv, "new")

@@ -58,7 +58,7 @@ func ticketing(t *testing.T, env []string, args ...string) *testcluster.Process 
 // mustAcquire runs "ticketing acquire", which must get its key within half a minute.
 func mustAcquire(t *testing.T, env []string, args ...string) {
 	t.Helper()
-	if code := ticketing(t, env, append([]string{"acquire", "--wait", "30s"}, args...)...).Wait(); code != 0 {
+	if code := ticketing(t, env, append([]string{"acquire", "--lease=30s", "--wait", "30s"}, args...)...).Wait(); code != 0 {
 		t.Fatalf("acquire %q: exit code %d", args, code)
 	}
 }

@@ -16,7 +16,6 @@ var ownLimits = map[string]string{
 	"internal/base/jsonbody":                                  "it only looks for a syntax error, and builds no value",
 	"cmd/internal/runreport":                                  "it reads its user's own files of 8 KiB, and a pipe from its parent",
 	"cmd/ticketing/internal/runcmd/supervisor/guard_linux.go": "it reads a pipe from its own parent",
-	"cmd/ticketing/internal/lockscmd/renewer.go":              "it reads a pipe from its own parent",
 	"cmd/internal/support/filter.go":                          "it decodes one string",
 	"core/httpapi/value.go":                                   "a body has 32 KiB at most and flat fields, and each pass costs throughput",
 	"core/replica/disk_note.go":                               "a note has 64 KiB and a checksum",

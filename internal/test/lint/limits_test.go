@@ -22,8 +22,9 @@ var limitSections = []string{"Locks and connections", "Jobs", "Clusters, clients
 var limitRows = map[string]string{
 	"maximum length of a key":    "wire.MaxKey",
 	"length of a lease":          "wire.MinLease, wire.MaxLease*time.Second, time.Millisecond",
-	"how long ticketing acquire": "wire.MaxWait*time.Second",
+	"how long ticketing acquire": "wire.MaxLongWait",
 	"how long an HTTP client":    "httpapi.maxOpenWait, wire.MaxLongWait",
+	"a reservation":              "wire.MaxReserve",
 	"a cooldown or minimum":      "wire.MaxCooldown",
 	"a holder's note":            "wire.MaxNote",
 
@@ -63,7 +64,7 @@ var limitRows = map[string]string{
 var limitSentences = map[string]string{
 	"The default lease is":         "client.DefaultHoldLease",
 	"For a scheduled job, the":     "period.ShortestLease, period.LongestLease",
-	"With ticketing acquire":       "client.DefaultLease == httpapi.defaultLease",
+	"With ticketing renew":         "client.DefaultLease == httpapi.defaultLease",
 	"The server starts to reject":  "service.RejectPercent, service.AcceptPercent",
 	"A cluster therefore grants":   "(wire.MaxKeysCluster*service.RejectPercent+99)/100",
 	"HTTP requests that would":     "httpapi.waitPercent",

@@ -59,7 +59,7 @@ func TestAGroupWritableVolumeKeepsTheHealthCheckAndBackups(t *testing.T) {
 	}
 
 	startAs("65532")
-	testenv.Run(t, n.Dir, nil, n.Program, "acquire", "held", "--wait", "60s", "--addr", n.Addr)
+	testenv.Run(t, n.Dir, nil, n.Program, "acquire", "held", "--lease=30s", "--wait", "60s", "--addr", n.Addr)
 	openToGroup()
 	wantWorking()
 	for _, user := range []string{"65532", "65533"} {

@@ -24,7 +24,7 @@ func TestAFullServerSaysSoInItsStatusAndInTheClientsError(t *testing.T) {
 		background(t, c.Program, append(all.args("run", fmt.Sprint("job-", i), "--"), work...)...).AwaitStdout("started")
 	}
 
-	_, err := try(t, c.Program, all.args("acquire", "free", "--wait", "15s")...)
+	_, err := try(t, c.Program, all.args("acquire", "free", "--lease=30s", "--wait", "15s")...)
 	if err == nil || !strings.Contains(err.Error(), "probably reached its connection limit") {
 		t.Errorf("got %v, want an error that names the limit", err)
 	}

@@ -69,7 +69,7 @@ func TestDiscardingLocksStartsTheGracePeriod(t *testing.T) {
 					return
 				}
 				next.awaitAdmin(t, "grace period", "status")
-				if token, err := try(t, current, next.args("acquire", "job", "--try")...); err == nil || !strings.Contains(err.Error(), "Nothing was acquired") {
+				if token, err := try(t, current, next.args("acquire", "job", "--lease=30s", "--try")...); err == nil || !strings.Contains(err.Error(), "Nothing was acquired") {
 					t.Errorf("acquire of the discarded lock: got %q, %v", token, err)
 				}
 			})

@@ -73,7 +73,7 @@ func startJob(t *testing.T, all servers, program, key string) (finish func()) {
 	renewed := time.After(lease)
 	return func() {
 		<-renewed
-		if _, err := try(t, current, all.args("acquire", key, "--try")...); err == nil || job.Exited() {
+		if _, err := try(t, current, all.args("acquire", key, "--lease=30s", "--try")...); err == nil || job.Exited() {
 			t.Errorf("%s has lost its lock", key)
 		}
 		check(t, os.Remove(file))
@@ -107,7 +107,7 @@ func useFeatures(t *testing.T, all servers, creator string) func(program string)
 		must(t, program, weekly("false")...) // it is skipped
 		testenv.Await(t, "the semaphore", func() bool { return noted(program) })
 		testenv.Await(t, "the cooldown", func() bool {
-			_, err := try(t, program, all.args("acquire", "cooling"+suffix, "--try")...)
+			_, err := try(t, program, all.args("acquire", "cooling"+suffix, "--lease=30s", "--try")...)
 			if err == nil {
 				t.Fatal("the cooldown has ended")
 			}
@@ -217,7 +217,7 @@ func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 			from := append(servers{}, all[i:]...) // some clients start at a follower
 			from = append(from, all[:i]...)
 			g := from.acquire(t, program)
-			if _, err := try(t, program, from.args("acquire", g.key, "--wait", "0s")...); err == nil || !strings.Contains(err.Error(), "exit status 3") {
+			if _, err := try(t, program, from.args("acquire", g.key, "--lease=30s", "--wait", "0s")...); err == nil || !strings.Contains(err.Error(), "exit status 3") {
 				t.Errorf("acquire of a held key: got %v, want exit code 3", err)
 			}
 			must(t, program, from.args("renew", g.key, g.token)...)

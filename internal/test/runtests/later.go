@@ -45,7 +45,6 @@ var laterTests = map[string][]string{
 		"TestUndoALossOfDataAfterTheOnlyNodeWasReplaced",
 	},
 	commands + "inspectcmd": {"TestHistorySurvivesAChangeOfLeader", "TestPprofShowsTheWaitingAcrossAFailOver"},
-	commands + "lockscmd":   {"TestARenewerOutlastsAnOutage"},
 	commands + "servecmd": {
 		"TestLeaderWarnsAboutTheDiskSpaceOfAllNodes",
 		"TestNodeWithAFullDiskRecovers",

@@ -147,7 +147,7 @@ func causeProblems(t *testing.T, c *testcluster.Cluster, prefix string) []pastPr
 	lostToken, slowToken := acquire(lost, "1s"), acquire(slow, "250s")
 	var waiters sync.WaitGroup
 	for range 3 {
-		waiters.Go(func() { run(3, "acquire", slow, "--wait", "5s") })
+		waiters.Go(func() { run(3, "acquire", slow, "--lease=30s", "--wait", "5s") })
 	}
 	waiters.Wait()
 	c.Leader().Post("release", `{"key": %q, "name": %[1]q, "token": %q}`, slow, slowToken)

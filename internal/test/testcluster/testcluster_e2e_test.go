@@ -26,7 +26,7 @@ func TestClusterOutlivesItsLeaders(t *testing.T) {
 		t.Fatal("the killed node still leads")
 	}
 	second.Start()
-	testenv.Run(t, "", c.Env(), c.Program, "acquire", "k", "--wait=1m", "--cert", c.CertFile, "--key", c.KeyFile)
+	testenv.Run(t, "", c.Env(), c.Program, "acquire", "k", "--lease=30s", "--wait=1m", "--cert", c.CertFile, "--key", c.KeyFile)
 	testenv.Run(t, "", nil, c.Program, "jobs", "--admin", c.Leader().AdminURL, "--credential-file", c.AdminTokenFile, "--ca", c.CAFile)
 }
 
@@ -59,7 +59,7 @@ func TestCutLeaderIsReplacedAndReturns(t *testing.T) {
 	}
 	first.Heal(others...)
 	c.Leader()
-	if result := c.Command("acquire", "other", "--wait=1m"); result.Code != 0 {
+	if result := c.Command("acquire", "other", "--lease=30s", "--wait=1m"); result.Code != 0 {
 		t.Errorf("acquire: %+v", result)
 	}
 }
@@ -97,7 +97,7 @@ func TestBareClusterGrowsAndOutlivesItsLeader(t *testing.T) {
 		return c.Leader().Command("members", "add", spare.ID, "--raft", spare.Raft, "--client", spare.Addr).Code == 0
 	})
 	spare.AwaitReady()
-	if result := c.Command("acquire", "k", "--wait=1m"); result.Code != 0 {
+	if result := c.Command("acquire", "k", "--lease=30s", "--wait=1m"); result.Code != 0 {
 		t.Errorf("acquire: %+v", result)
 	}
 }

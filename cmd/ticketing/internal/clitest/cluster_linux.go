@@ -133,7 +133,7 @@ func (c *Cluster) Acquire(key string, lease time.Duration) uint64 {
 func (c *Cluster) IsHeld(key string) bool {
 	c.T.Helper()
 	c.Serving()
-	r := Run(c.T, c.Env(), "acquire", key, "--wait", "0s")
+	r := Run(c.T, c.Env(), "acquire", key, "--lease=30s", "--wait", "0s")
 	if r.Code != exitcode.OK && r.Code != exitcode.Timeout {
 		c.T.Fatalf("acquire %s --wait 0s: %v", key, r)
 	}

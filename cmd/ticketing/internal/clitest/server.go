@@ -90,11 +90,11 @@ func (s *Server) AwaitWaiter() {
 	})
 }
 
-// AcquireToken runs "ticketing acquire" and returns the fencing token. It waits for testenv.Patience, unless args have
-// another --wait.
+// AcquireToken runs "ticketing acquire" and returns the fencing token. It waits for testenv.Patience, and asks for a
+// lease of 30 seconds, unless args have another --wait or --lease.
 func AcquireToken(t *testing.T, env []string, args ...string) string {
 	t.Helper()
-	r := Run(t, env, append([]string{"acquire", "--wait", testenv.Patience.String()}, args...)...)
+	r := Run(t, env, append([]string{"acquire", "--lease=30s", "--wait", testenv.Patience.String()}, args...)...)
 	if r.Code != exitcode.OK {
 		t.Fatalf("acquire %v: %v", args, r)
 	}
@@ -113,7 +113,7 @@ func WantFree(t *testing.T, s Service, key string) {
 // WantHeld checks that a key is held.
 func WantHeld(t *testing.T, s Service, key string) {
 	t.Helper()
-	if r := Run(t, s.Env(), "acquire", key, "--wait", "0s"); r.Code != exitcode.Timeout {
+	if r := Run(t, s.Env(), "acquire", key, "--lease=30s", "--wait", "0s"); r.Code != exitcode.Timeout {
 		t.Errorf("%s is not held: %v", key, r)
 	}
 }

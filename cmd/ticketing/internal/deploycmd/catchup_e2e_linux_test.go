@@ -32,7 +32,7 @@ func TestANodeThatMissedARotationLeads(t *testing.T) {
 		t.Helper()
 		h.await("ssh root@a ticketing members transfer-leader c", "")
 		h.run("ticketing run new --client-file locks/clients/app/client.json -- true")
-		h.exits(0, "! ticketing acquire old --wait 5s --client-file old/clients/app/client.json", "token")
+		h.exits(0, "! ticketing acquire old --lease 30s --wait 5s --client-file old/clients/app/client.json", "token")
 		h.exits(0, `curl -sS -o /dev/null -w '%{http_code} ' --cacert old/clients/app/ca.pem -H "Authorization: Bearer $(cat old/clients/app/token)" `+
 			`-H 'Content-Type: application/json' -d '{"key": "old"}' https://c:5227/v1/acquire`, "401")
 		h.exits(exitcode.Refused, "ticketing apply old --operator eve", "node c refuses: the certificate of the operator eve was withdrawn")

@@ -108,7 +108,7 @@ func TestBundleOnSeparateMachines(t *testing.T) {
 
 			// Connections without a certificate, or with one of another CA, are rejected.
 			ca := "--ca shop/clients/web/ca.pem --token-file shop/clients/web/token"
-			if out, err := m.command("w", fmt.Sprintf("ticketing acquire k --wait 0s %s --addr %s", ca, net.JoinHostPort(addr(1), "5225"))).CombinedOutput(); err == nil {
+			if out, err := m.command("w", fmt.Sprintf("ticketing acquire k --lease 30s --wait 0s %s --addr %s", ca, net.JoinHostPort(addr(1), "5225"))).CombinedOutput(); err == nil {
 				t.Errorf("acquire without a certificate: %s", out)
 			}
 			if out, err := m.command("w", fmt.Sprintf("ticketing members list --node %s --cert shop/clients/web/client.pem --key shop/clients/web/client-key.pem --ca shop/admins/alice/cluster-ca.pem", net.JoinHostPort(addr(1), "5226"))).CombinedOutput(); err == nil {

@@ -48,7 +48,7 @@ func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
 	want(h.run("umask 022; ticketing generate installer locks --client app > web.sh; stat -c %a web.sh"), "600", true)
 	fails(web+"setarch linux32 sh < web.sh", "but this machine is")
 	h.run(web + "sh < web.sh")
-	fails(web+"ticketing acquire held --try --client-file /etc/ticketing-client/app.json", "held")
+	fails(web+"ticketing acquire held --lease 30s --try --client-file /etc/ticketing-client/app.json", "held")
 	want(h.run("env -i PATH=/usr/bin:/bin locks/clients/app/acquire.sh k -- echo as under cron"), "as under cron", true)
 
 	h.run("cp -rp locks older && ticketing generate remove-client locks gone --apply")

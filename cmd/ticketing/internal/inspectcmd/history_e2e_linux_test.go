@@ -161,7 +161,7 @@ func TestHistorySurvivesRestarts(t *testing.T) {
 	s.Kill()
 	damage()
 	s.StartAndWait()
-	if r := clitest.Run(t, env, "acquire", "held", "--wait", "0s"); r.Code != exitcode.Timeout {
+	if r := clitest.Run(t, env, "acquire", "held", "--lease=30s", "--wait", "0s"); r.Code != exitcode.Timeout {
 		t.Errorf("acquire of a held key: %v", r)
 	}
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strconv"
 	"time"
 
@@ -16,58 +14,100 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/lockscmd/caller"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
+const (
+	// reserveTime is how long acquire tries to reserve a lock that it was granted. It outlasts a failover.
+	reserveTime = 30 * time.Second
+	// reservePause is the time between two of those attempts.
+	reservePause = 250 * time.Millisecond
+)
+
+// durationTodo is the advice for an acquire with neither --lease nor --for.
+const durationTodo = "To hold it while one command runs: ticketing run KEY -- COMMAND\n" +
+	"To hold it across the steps of a pipeline, for up to 7 days: add --for 2h\n" +
+	`For a short lease of up to 250 seconds, which "ticketing renew" extends: add --lease 30s`
+
+// acquisition is one execution of acquire.
+type acquisition struct {
+	p       *cli.Program
+	broker  *client.Broker
+	key     string
+	order   clienthook.Order
+	reserve time.Duration // 0 with --lease
+	try     bool
+	asJSON  bool
+}
+
 func newAcquire(p *cli.Program) *cobra.Command {
-	var (
-		flags  lockcli.Flags
-		times  acquireTimes
-		try    bool
-		asJSON bool
-	)
+	var flags lockcli.Flags
+	a := acquisition{p: p}
 	cmd := &cobra.Command{
 		Use:               "acquire KEY",
-		Short:             "Acquire a lock and print its fencing token",
+		Short:             "Acquire a lock for a given time, and print its fencing token",
 		Args:              cli.ExactArgs("KEY"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			a.key = args[0]
+			if err := a.checkFlags(cmd); err != nil {
+				return err
+			}
 			signals.SurvivePipes() // so that acquire can release the lock if printing the token fails
 			if cli.IsClosed(p.Stdout) {
-				return cli.NewFault(exitcode.Error, errors.New("cannot print the fencing token: stdout is closed"), "Nothing was acquired.", "Check where the output goes.")
+				return cli.NewFault(exitcode.Error, errors.New("cannot print the fencing token: stdout is closed"),
+					"Nothing was acquired.", "Check where the output goes.")
 			}
-			lockcli.WarnOfKey(p, args[0])
-			var renew *renewal
-			changes := []func(*client.Config){func(cfg *client.Config) { clienthook.SetNamesBlocker(cfg) }}
-			if !cmd.Flags().Changed("lease") {
-				times.lease, renew = client.DefaultLease, new(renewal)
-				renew.shell, renew.noShell = caller.Find()
-				changes = append(changes, renew.keepConfig)
-			}
-			broker, err := flags.Connect(p, changes...)
+			lockcli.WarnOfKey(p, a.key)
+			broker, err := flags.Connect(p, reserving(a.reserve))
 			if err != nil {
 				return lockcli.AcquireFault(cmd.Context(), err)
 			}
 			defer broker.Close()
-			if try {
-				times.wait = 0
-			}
-			return acquire(cmd.Context(), p, broker, args[0], times, renew, asJSON)
+			a.broker = broker
+			ctx, stop := signals.Interruptible(lockcli.InTrace(cmd.Context(), p))
+			defer stop()
+			return a.run(ctx)
 		},
 	}
 	fs := cmd.Flags()
-	cli.DurationVar(fs, &times.wait, "wait", lockcli.DefaultWait, "how long to wait for the lock, up to 255s")
-	fs.BoolVar(&try, "try", false, "give up at once if the lock is held; same as --wait 0s")
-	cli.DurationVar(fs, &times.lease, "lease", 0, "don't renew the lock in the background, but let it expire after this time, 1s to 250s")
+	cli.DurationVar(fs, &a.reserve, "for", 0, "reserve the lock for this long, 1s to 7d")
+	cli.DurationVar(fs, &a.order.Lease, "lease", 0, "let the lock expire after this time unless you renew it, 1s to 250s")
+	cli.TextVar(fs, &a.order.Note, "note", "TEXT", "tell those who wait for the lock what it is for, such as a pipeline's URL")
+	cli.DurationVar(fs, &a.order.Wait, "wait", lockcli.DefaultWait, "how long to wait for the lock, up to 365d")
+	fs.BoolVar(&a.try, "try", false, "give up at once if the lock is held; same as --wait 0s")
+	cli.NotBoth(cmd, "for", "lease")
 	cli.NotBoth(cmd, "try", "wait")
-	cli.JSONFlag(cmd, &asJSON)
+	cli.JSONFlag(cmd, &a.asJSON)
 	flags.Add(cmd)
 	return cmd
 }
 
-type acquireTimes struct{ wait, lease time.Duration }
+// checkFlags checks the durations, and completes the order.
+func (a *acquisition) checkFlags(cmd *cobra.Command) error {
+	if !cmd.Flags().Changed("for") && !cmd.Flags().Changed("lease") {
+		return cli.NewFault(exitcode.Usage, errors.New("missing --for or --lease: say how long the lock should last"),
+			"Nothing was acquired.", jobs.WithKey(durationTodo, a.key))
+	}
+	if err := checkReserve(cmd, a.reserve); err != nil {
+		return err
+	}
+	if a.order.Wait < 0 || a.order.Wait > wire.MaxLongWait {
+		return cli.UsageFault(cmd, fmt.Errorf("invalid --wait %s: must be 0s to 365d", a.order.Wait))
+	}
+
+	a.order.Wait = lockcli.WholeSeconds(a.order.Wait)
+	if a.try {
+		a.order.Wait = 0
+	}
+	if a.reserve != 0 { // if the grant's reply is lost, the key is blocked only for this long
+		a.order.Lease = min(a.reserve, client.DefaultLease)
+	}
+	return nil
+}
 
 // grantJSON is the output of acquire --json. Token and Owner are strings, because many JSON parsers
 // keep only 53 bits of a number.
@@ -78,76 +118,79 @@ type grantJSON struct {
 	Domain    string      `json:"domain"`
 	Lease     cli.Seconds `json:"lease"`
 	Remaining cli.Seconds `json:"remaining"`
-	Renewing  bool        `json:"renewing"`
+	Renewing  bool        `json:"renewing"` // always false
+	Reserved  bool        `json:"reserved,omitempty"`
 }
 
-// acquire acquires a lock and prints its token. renew is nil if the user has chosen a lease.
-func acquire(
-	ctx context.Context, p *cli.Program, broker *client.Broker, key string, times acquireTimes, renew *renewal, asJSON bool,
-) error {
-	ctx, stop := signals.Interruptible(lockcli.InTrace(ctx, p))
-	defer stop()
-	ticket, err := broker.Acquire(ctx, key, times.wait, times.lease, 0)
+// run acquires the lock and prints its token. Without that, the caller couldn't release the lock, so after an error
+// run does.
+func (a *acquisition) run(ctx context.Context) error {
+	a.order.Waiting = a.waitReporter(ctx)
+	grant, err := clienthook.ScriptOf(a.broker).Acquire(ctx, a.key, a.order)
 	if err != nil {
 		f := lockcli.AcquireFault(ctx, err)
-		f.Todo = jobs.WithKey(f.Todo, key)
+		f.Todo = jobs.WithKey(f.Todo, a.key)
 		return f
 	}
-	isRenewing := false
-	if renew != nil {
-		err := renew.start(p, broker, ticket)
-		isRenewing = err == nil
+
+	lease := lockcli.WholeSeconds(a.order.Lease)
+	if a.reserve != 0 {
+		lease = a.reserve
+		grant.Remaining, err = a.reserveGrant(ctx, grant.Token)
 		if err != nil {
-			warnOfNoRenewal(p, err)
+			return a.giveBack(ctx, grant.Token, reserveFault(ctx, err))
 		}
 	}
-	grant := grantJSON{
-		Key:       key,
-		Token:     strconv.FormatUint(ticket.Token(), 10),
-		Owner:     strconv.FormatUint(ticket.Owner(), 10),
-		Domain:    ticket.Domain().String(),
-		Lease:     cli.Seconds(lockcli.WholeSeconds(times.lease)),
-		Remaining: cli.Seconds(ticket.Remaining()),
-		Renewing:  isRenewing,
+	if err := a.print(grant, lease); err != nil {
+		return a.giveBack(ctx, grant.Token, cli.NewFault(exitcode.Error, err, "", "Check where the output goes."))
 	}
-	if asJSON {
-		err = cli.PrintJSON(p.Stdout, grant)
-	} else {
-		err = cli.PrintText(p.Stdout, "%s", grant.Token)
-	}
-	if err != nil {
-		// Without its token, the caller could not release the lock.
-		return releaseUnprinted(ticket, err)
-	}
-	ticket.Detach()
 	return nil
 }
 
-// warnOfNoRenewal prints nothing if the warning would end up in the token, as under "ssh -t".
-func warnOfNoRenewal(p *cli.Program, because error) {
-	if isSameFile(p.Stdout, p.Stderr) {
-		return
-	}
-	fmt.Fprintf(p.Stderr, "warning: the lock is not renewed in the background, and expires in %s: %s\n"+
-		"  Choose a lease with --lease, and extend it with \"ticketing renew\".\n",
-		client.DefaultLease, cli.Printable(because.Error()))
-}
-
-func isSameFile(a, b io.Writer) bool {
-	stat := func(w io.Writer) (info os.FileInfo) {
-		if f, isFile := w.(*os.File); isFile {
-			info, _ = f.Stat() // nil after an error
+// reserveGrant makes the lock a reservation, and returns how long that certainly lasts.
+func (a *acquisition) reserveGrant(ctx context.Context, token uint64) (time.Duration, error) {
+	giveUp := time.Now().Add(reserveTime)
+	for {
+		began := time.Now()
+		_, err := clienthook.ScriptOf(a.broker).Reserve(ctx, a.key, token, a.reserve)
+		switch {
+		case ctx.Err() != nil: // even after a success, because the caller may no longer read the token
+			return 0, fmt.Errorf("%w: %w", client.ErrCancelled, context.Cause(ctx))
+		case !clienthook.WorthRetrying(err) || time.Now().After(giveUp):
+			return max(a.reserve-time.Since(began), 0), err
 		}
-		return info
+		lockcli.Sleep(ctx, reservePause)
 	}
-	return os.SameFile(stat(a), stat(b))
 }
 
-// releaseUnprinted releases a lock whose token could not be printed because of an error.
-func releaseUnprinted(ticket *client.Ticket, because error) error {
-	advice := cli.Advice{Means: "The lock was released.", Todo: "Check where the output goes."}
-	if err := ticket.Close(); err != nil {
-		advice.Means = fmt.Sprintf("The lock could not be released, and stays held until its lease expires: %s", err)
+func reserveFault(ctx context.Context, err error) *cli.Fault {
+	f := lockcli.AcquireFault(ctx, err)
+	f.Err = fmt.Errorf("the lock was granted, but no reservation was confirmed: %w", err)
+	return f
+}
+
+func (a *acquisition) print(g clienthook.Grant, lease time.Duration) error {
+	token := strconv.FormatUint(g.Token, 10)
+	if !a.asJSON {
+		return cli.PrintText(a.p.Stdout, "%s", token)
 	}
-	return &cli.Fault{Exit: exitcode.Error, Err: because, Advice: advice}
+	return cli.PrintJSON(a.p.Stdout, grantJSON{
+		Key: a.key, Token: token, Owner: strconv.FormatUint(g.Owner, 10), Domain: g.Domain,
+		Lease: cli.Seconds(lease), Remaining: cli.Seconds(g.Remaining), Reserved: a.reserve != 0,
+	})
+}
+
+// giveBack releases a lock whose token the caller won't get because of f, and adds the result to f.
+func (a *acquisition) giveBack(ctx context.Context, token uint64, f *cli.Fault) *cli.Fault {
+	err := a.broker.Release(context.WithoutCancel(ctx), a.key, token)
+	switch {
+	case err == nil:
+		f.Means = "The lock was released."
+	case errors.Is(err, client.ErrNotCurrent):
+		f.Means = "The lock is no longer held."
+	default:
+		f.Means = "The lock could not be released, and may stay held for as long as you asked for: " + cli.Printable(err.Error())
+		f.Todo = fmt.Sprintf("Release it when a server answers: %s %d", view.CommandFor("release", a.key), token)
+	}
+	return f
 }

@@ -28,7 +28,7 @@ func brokenPipe(t *testing.T) *os.File {
 func TestAcquireWithABrokenPipe(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
-	for _, args := range [][]string{{"acquire", "k"}, {"acquire", "k", "--json"}} {
+	for _, args := range [][]string{{"acquire", "k", "--lease=30s"}, {"acquire", "k", "--lease=30s", "--json"}} {
 		cmd := clitest.Command(s.Env(), args...)
 		var stderr bytes.Buffer
 		cmd.Stdout, cmd.Stderr = brokenPipe(t), &stderr
@@ -46,7 +46,7 @@ func TestAcquireWithAClosedOutput(t *testing.T) {
 	s := clitest.StartServer(t)
 	for redirection, want := range map[string]int{">&-": exitcode.Error, ">/dev/full": exitcode.Error, ">/dev/null": exitcode.OK} {
 		key := "k" + redirection
-		cmd := exec.Command("sh", "-c", `exec "$0" acquire "$1" `+redirection, clitest.Binary, key)
+		cmd := exec.Command("sh", "-c", `exec "$0" acquire "$1" --lease 30s `+redirection, clitest.Binary, key)
 		cmd.Env = append(os.Environ(), s.Env()...)
 		if code := testcluster.Run(t, cmd).Wait(); code != want {
 			t.Errorf("%s: exit code %d, want %d", redirection, code, want)

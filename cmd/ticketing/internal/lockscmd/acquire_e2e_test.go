@@ -17,7 +17,7 @@ func TestAcquireAndRelease(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	token := clitest.AcquireToken(t, s.Env(), "order-42")
-	if r := clitest.Run(t, s.Env(), "acquire", "order-42", "--wait", "0s"); r.Code != exitcode.Timeout || r.Stdout != "" {
+	if r := clitest.Run(t, s.Env(), "acquire", "order-42", "--lease=30s", "--wait", "0s"); r.Code != exitcode.Timeout || r.Stdout != "" {
 		t.Errorf("acquire of a held key: %v", r)
 	}
 	if r := clitest.Run(t, s.Env(), "release", "order-42", token); r.Code != exitcode.OK || r.Stdout != "released \"order-42\"\n" {
@@ -59,7 +59,7 @@ func TestAcquireReleasesTheLockIfItCannotPrintTheToken(t *testing.T) {
 	s := clitest.StartServer(t)
 	var stderr bytes.Buffer
 	code := clitest.Execute(t.Context(), &cli.Program{Stdout: brokenWriter{}, Stderr: &stderr, Env: s.Env()}, Commands,
-		"acquire", "k", "--lease", "30s") // a renewer would be a copy of this test
+		"acquire", "k", "--lease", "30s")
 	if code != exitcode.Error || !strings.Contains(stderr.String(), "was released") {
 		t.Errorf("exit code %d: %s", code, stderr.String())
 	}
@@ -73,7 +73,7 @@ func (brokenWriter) Write([]byte) (int, error) { return 0, syscall.EPIPE }
 func TestNoServer(t *testing.T) {
 	t.Parallel()
 	env := clitest.Address(testenv.FreeAddr(t)).Env()
-	if r := clitest.Run(t, env, "acquire", "k", "--wait", "1s"); r.Code != exitcode.Error {
+	if r := clitest.Run(t, env, "acquire", "k", "--lease=30s", "--wait", "1s"); r.Code != exitcode.Error {
 		t.Errorf("acquire: %v", r)
 	}
 	if r := clitest.Run(t, env, "run", "k", "--wait", "1s", "--", "true"); r.Code != exitcode.RunUnavailable {

@@ -10,5 +10,5 @@ import (
 
 // Commands returns the commands of this group.
 func Commands(p *cli.Program) []*cobra.Command {
-	return []*cobra.Command{newAcquire(p), newRenew(p), newRenewer(p), newRelease(p), newHolder(p), newLocks(p)}
+	return []*cobra.Command{newAcquire(p), newRenew(p), newRelease(p), newHolder(p), newLocks(p)}
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -16,7 +17,10 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/display"
+	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 func newHolder(p *cli.Program) *cobra.Command {
@@ -38,7 +42,7 @@ func newHolder(p *cli.Program) *cobra.Command {
 			defer broker.Close()
 			ctx, stop := signals.Interruptible(cmd.Context())
 			defer stop()
-			for seen, err := range broker.Observe(ctx, args[0]) {
+			for seen, err := range clienthook.ScriptOf(broker).Observe(ctx, args[0]) {
 				if watch && ctx.Err() != nil {
 					break
 				}
@@ -83,8 +87,10 @@ type observedJSON struct {
 	Token  string `json:"token"`
 	Name   string `json:"name"`
 	Note   string `json:"note"`
-	Slots  int    `json:"slots,omitempty"`
+	Slots  uint32 `json:"slots,omitempty"`
 	Shared bool   `json:"shared,omitempty"`
+
+	ReservedFor cli.Seconds `json:"reserved_for,omitempty"`
 }
 
 // causeOfCutOff returns the error that Observe has wrapped together with client.ErrCutOff.
@@ -97,13 +103,19 @@ func causeOfCutOff(err error) error {
 	return wrapped[len(wrapped)-1]
 }
 
-func observationOf(key string, seen client.Observation, cutOff error) observationJSON {
+func observationOf(key string, seen *wire.Fields, cutOff error) observationJSON {
 	if cutOff != nil {
 		return observationJSON{Key: key, Error: causeOfCutOff(cutOff).Error()}
 	}
-	o := observationJSON{Key: key, Known: true, Count: &seen.Count, Holders: []observedJSON{}}
-	for _, h := range seen.Holders {
-		o.Holders = append(o.Holders, observedJSON{strconv.FormatUint(h.Token, 10), h.Name, h.Note, h.Slots, h.Slots == 0})
+	o := observationJSON{Key: key, Known: true, Count: new(int(seen.Count)), Holders: []observedJSON{}}
+	for _, h := range seen.Holders.List() {
+		holder := observedJSON{Token: strconv.FormatUint(h.Token, 10), Name: h.Name, Note: h.Note}
+		holder.ReservedFor = cli.Seconds(seen.Reserve) // a reservation has only one holder
+		holder.Shared = h.Slots == wire.Unlimited
+		if !holder.Shared {
+			holder.Slots = h.Slots
+		}
+		o.Holders = append(o.Holders, holder)
 	}
 	return o
 }
@@ -138,6 +150,9 @@ func (o observationJSON) text() string {
 			line += "  shared"
 		} else if h.Slots > 1 {
 			line += fmt.Sprintf("  slots %d", h.Slots)
+		}
+		if h.ReservedFor != 0 {
+			line += "  reserved for another " + duration.Measured(time.Duration(h.ReservedFor))
 		}
 		if h.Note != "" {
 			line += fmt.Sprintf("  note %q", h.Note)

@@ -6,21 +6,28 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/client/clienttest"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 func TestHolderEscapesNamesAndNotes(t *testing.T) {
+	seen := func(count uint64, reserve time.Duration, holders ...wire.Holder) observationJSON {
+		x := &wire.Fields{Reserve: reserve, Options: wire.Options{Count: count, Holders: wire.EncodeHolders(holders)}}
+		return observationOf("k", x, nil)
+	}
 	var b strings.Builder
 	for _, o := range []observationJSON{
-		observationOf("k", client.Observation{}, nil),
-		observationOf("k", client.Observation{}, errors.New("not connected")),
-		observationOf("k", client.Observation{Count: 1, Holders: []client.Holder{{Token: 7, Name: "web\r", Note: "\x1b[2J\u009b\u202e\nnobody", Slots: 1}}}, nil),
-		observationOf("k", client.Observation{Count: 70, Holders: []client.Holder{{Token: 7, Name: "a"}, {Token: 8, Name: "b", Slots: 99}}}, nil),
+		seen(0, 0),
+		observationOf("k", nil, errors.New("not connected")),
+		seen(1, 0, wire.Holder{Token: 7, Name: "web\r", Note: "\x1b[2J\u009b\u202e\nnobody", Slots: 1}),
+		seen(70, 0, wire.Holder{Token: 7, Name: "a", Slots: wire.Unlimited}, wire.Holder{Token: 8, Name: "b", Slots: 99}),
+		seen(1, 90*time.Minute, wire.Holder{Token: 7, Name: "ci", Note: "https://ci.example/42", Slots: 1}),
 	} {
 		if err := errors.Join(printObservation(&b, o, false), printObservation(&b, o, true)); err != nil {
 			t.Fatal(err)

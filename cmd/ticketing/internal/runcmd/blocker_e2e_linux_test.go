@@ -17,10 +17,10 @@ func TestTimingCommandsNameTheHolderOfAKeyThatStaysLocked(t *testing.T) {
 	token := clitest.AcquireToken(t, s.Env(), "k", "--lease", "250s")
 	named := regexp.MustCompile(`another client holds the lock: ".+\[\d+\]" has held it for \d`)
 	for line, code := range map[string]int{
-		"acquire k --try":            exitcode.Timeout,
-		"acquire k --wait 200ms":     exitcode.Timeout,
-		"run k --try -- true":        exitcode.RunHeld,
-		"run k --wait 200ms -- true": exitcode.RunHeld,
+		"acquire k --lease 30s --try":        exitcode.Timeout,
+		"acquire k --lease 30s --wait 200ms": exitcode.Timeout,
+		"run k --try -- true":                exitcode.RunHeld,
+		"run k --wait 200ms -- true":         exitcode.RunHeld,
 	} {
 		r := clitest.Run(t, s.Env(), strings.Fields(line)...)
 		if r.Code != code || r.Stdout != "" || !named.MatchString(r.Stderr) || strings.Contains(r.Stderr, token) {

@@ -78,7 +78,7 @@ func TestRunSupervisesScripts(t *testing.T) {
 		{"clean-up in a nested run", `exec $LOCK -- sh -c 'ticketing run $KEY-2 -- handler; :'`, `exit=143 signals=TERM\|clean`, term},
 		{"the command decides how long it cleans up", `exec $LOCK --kill-after 1ms -- handler`, `exit=9 signals=TERM\|clean`, term},
 
-		{"wait for children", `$LOCK --wait-children --kill-after 1ms -- sh -c '(sleep 0.5; ticketing acquire $KEY --try 2>/dev/null; echo $?) &'`, `exit=0 out=3`, nil},
+		{"wait for children", `$LOCK --wait-children --kill-after 1ms -- sh -c '(sleep 0.5; ticketing acquire $KEY --lease 30s --try 2>/dev/null; echo $?) &'`, `exit=0 out=3`, nil},
 		{"the timeout ends the wait", `$LOCK --wait-children --timeout 1s -- sh -c 'sleep 100 &'`, `exit=122 err=.*timed out.*`, nil},
 		{"a possible daemon is named", `$LOCK --kill-after 300ms -- setsid -w sh -c '(await go; echo alive) &'; : >go`,
 			`exit=0 out=alive err=ticketing run: processes continue without the lock: .*`, nil},

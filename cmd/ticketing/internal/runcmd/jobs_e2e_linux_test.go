@@ -105,7 +105,7 @@ func TestCommandsNameADenial(t *testing.T) {
 		t.Errorf("exit codes %d and %d", lost, unrecorded)
 	}
 	for line, code := range map[string]int{
-		"run k --try --cooldown 1m -- true": exitcode.RunError, "acquire k": exitcode.Error, "renew k 1": exitcode.Error, "release k 1": exitcode.Error, "holder short": exitcode.OK,
+		"run k --try --cooldown 1m -- true": exitcode.RunError, "acquire k --lease 30s": exitcode.Error, "renew k 1": exitcode.Error, "release k 1": exitcode.Error, "holder short": exitcode.OK,
 	} {
 		if r := clitest.Run(t, s.Env(cli.TokenEnv+"="+token), strings.Fields(line)...); r.Code != code || code != exitcode.OK && !strings.Contains(r.Stderr, "denied") {
 			t.Errorf("%s: %v", line, r)

@@ -91,7 +91,7 @@ func TestTimingRenewALockFromAcquire(t *testing.T) {
 		t.Errorf("got %v", r)
 	}
 	time.Sleep(4500 * time.Millisecond)
-	if r := clitest.Run(t, s.Env(), "acquire", "k", "--try"); r.Code != exitcode.Timeout {
+	if r := clitest.Run(t, s.Env(), "acquire", "k", "--lease=30s", "--try"); r.Code != exitcode.Timeout {
 		t.Errorf("got %v", r)
 	}
 	for args, want := range map[string]int{

@@ -62,7 +62,7 @@ const howToStart = "To start "
 func TestTimingAPersonLearnsAtOnceThatNoServerListens(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{
-		"run k -- true", "run k --try -- true", "run k --watch-only -- true", "acquire k", "renew k 7", "release k 7", "holder k", "bench",
+		"run k -- true", "run k --try -- true", "run k --watch-only -- true", "acquire k --lease 30s", "renew k 7", "release k 7", "holder k", "bench",
 	} {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
@@ -92,7 +92,7 @@ func TestTimingCronGetsNoOutputDuringAShortRestart(t *testing.T) {
 		"$0" run a -- true & plain=$!
 		"$0" run b --try -- true & try=$!
 		"$0" run c --watch-only -- true & watched=$!
-		"$0" acquire d >/dev/null & acquire=$!
+		"$0" acquire d --lease 30s >/dev/null & acquire=$!
 		sleep 0.5
 		"$0" serve --in-memory >log 2>&1 & server=$!
 		trap 'kill $server; wait' EXIT

@@ -125,7 +125,7 @@ func TestVoterWithoutItsDataDoesNotVote(t *testing.T) {
 	emptied.AwaitLog("its data is missing")
 
 	leader.Kill()
-	if r := clitest.Run(t, c.Env(), "acquire", "k", "--wait", "10s"); r.Code == exitcode.OK { // longer than several election timeouts
+	if r := clitest.Run(t, c.Env(), "acquire", "k", "--lease=30s", "--wait", "10s"); r.Code == exitcode.OK { // longer than several election timeouts
 		t.Fatal("k was granted twice: a node without its data voted")
 	}
 	leader.Start()

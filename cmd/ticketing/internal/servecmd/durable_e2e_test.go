@@ -31,7 +31,7 @@ func TestDurableServerKeepsItsLocks(t *testing.T) {
 	s.Kill()
 
 	s.StartAndWait()
-	if r := clitest.Run(t, s.Env(), "acquire", "long-job", "--wait", "0s"); r.Code != exitcode.Timeout {
+	if r := clitest.Run(t, s.Env(), "acquire", "long-job", "--lease=30s", "--wait", "0s"); r.Code != exitcode.Timeout {
 		t.Errorf("acquire of a held key after the restart: %v", r)
 	}
 	if token := clitest.AcquireToken(t, s.Env(), "other-2"); clitest.Number(t, token) <= clitest.Number(t, last) {

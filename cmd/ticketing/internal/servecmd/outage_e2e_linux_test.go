@@ -99,7 +99,7 @@ func TestSingleServerWithAFullDiskSaysSo(t *testing.T) {
 			t.Errorf("%s: %v", line, r)
 		}
 	}
-	for _, line := range []string{"holder cart/1", "acquire cart/2 --wait 1s", "renew cart/1 " + token} {
+	for _, line := range []string{"holder cart/1", "acquire cart/2 --lease 30s --wait 1s", "renew cart/1 " + token} {
 		commands.Go(func() {
 			r := clitest.Run(t, s.Env(), strings.Fields(line)...)
 			t.Log(line, r)

@@ -97,7 +97,7 @@ func (p pods) await(n *testcluster.Node, code int, text string, args ...string) 
 func (p pods) awaitAccess(tokenFile string, want bool) {
 	p.t.Helper()
 	testenv.Await(p.t, "the answer to a token", func() bool {
-		r := p.Command("acquire", rand.Text(), "--token-file", tokenFile, "--wait", "5s")
+		r := p.Command("acquire", rand.Text(), "--lease=30s", "--token-file", tokenFile, "--wait", "5s")
 		if want {
 			return r.Code == exitcode.OK
 		}

@@ -163,7 +163,7 @@ func TestHangupReloadsClientTokens(t *testing.T) {
 	file := clitest.WriteFile(t, "tokens", first+"\n")
 	s := clitest.StartServer(t, "--client-tokens-file", file)
 	with := func(token string) int {
-		return clitest.Run(t, s.Env("TICKETING_TOKEN="+token), "acquire", "k-"+token, "--wait", "0s").Code
+		return clitest.Run(t, s.Env("TICKETING_TOKEN="+token), "acquire", "k-"+token, "--lease=30s", "--wait", "0s").Code
 	}
 	if code := with(first); code != exitcode.OK {
 		t.Fatalf("valid token: exit code %d", code)
@@ -210,7 +210,7 @@ func TestTLS(t *testing.T) {
 			if c.want == exitcode.OK {
 				wait = testenv.Patience.String()
 			}
-			args := append([]string{"acquire", strings.ReplaceAll(c.name, " ", "-"), "--wait", wait}, c.args...)
+			args := append([]string{"acquire", strings.ReplaceAll(c.name, " ", "-"), "--lease=30s", "--wait", wait}, c.args...)
 			if r := clitest.Run(t, s.Env(), args...); r.Code != c.want {
 				t.Errorf("exit code %d, want %d: %v", r.Code, c.want, r)
 			}

@@ -38,7 +38,7 @@ func TestServerHasMetricsAndHealthChecks(t *testing.T) {
 		}
 	}
 	clitest.AcquireToken(t, s.Env(), "k")
-	if r := clitest.Run(t, s.Env(), "acquire", "k", "--wait", "0s"); r.Code != exitcode.Timeout {
+	if r := clitest.Run(t, s.Env(), "acquire", "k", "--lease=30s", "--wait", "0s"); r.Code != exitcode.Timeout {
 		t.Errorf("got %v", r)
 	}
 	_, scrape := clitest.Get(t, addr, "/metrics")

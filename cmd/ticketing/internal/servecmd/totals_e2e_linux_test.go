@@ -26,7 +26,7 @@ func TestNamespaceTotalsSurviveAFailOver(t *testing.T) {
 	for i := range 3 {
 		c.Acquire(fmt.Sprint("web/", i), clitest.LongLease)
 	}
-	if r := clitest.Run(t, c.Env(), "acquire", "web/more", "--wait", "0s"); r.Code == exitcode.OK {
+	if r := clitest.Run(t, c.Env(), "acquire", "web/more", "--lease=30s", "--wait", "0s"); r.Code == exitcode.OK {
 		t.Fatal(r)
 	}
 	usage := func(n *testcluster.Node) (list apitypes.NamespaceList) {

@@ -268,7 +268,7 @@ declare_jobs() {
 pile_up() {
   local waiters=()
   for _ in 1 2 3; do
-    "$program" acquire held-1 --wait 5s >&2 &
+    "$program" acquire held-1 --lease 30s --wait 5s >&2 &
     waiters+=($!)
   done
   wait "${waiters[@]}" || (($? == 3))
@@ -279,7 +279,7 @@ fill_journal() {
   local token
   token=$(grant errored '"lease": "30s"')
   post renew "\"key\": \"errored\", \"token\": \"$token\", \"lease\": \"30s\"" -H 'Ticketing-Source: orders.py:42' >&2
-  for _ in 1 2 3; do "$program" acquire errored --try >&2 || (($? == 3)); done
+  for _ in 1 2 3; do "$program" acquire errored --lease 30s --try >&2 || (($? == 3)); done
   post release "\"key\": \"errored\", \"token\": \"$token\"" -H 'Ticketing-Errored: true' >&2
 
   token=$("$program" acquire outlived --lease 1s)
@@ -315,7 +315,7 @@ overlap_itself() {
 
 # queue_behind_writer lets a reader wait in vain, because a writer waits for the reader that use_level has left.
 queue_behind_writer() {
-  "$program" acquire readers --wait 6s >&2 &
+  "$program" acquire readers --lease 30s --wait 6s >&2 &
   sleep 2
   post acquire '"key": "readers", "shared": true, "wait": "2s"' >&2 || true
   wait $! || (($? == 3))

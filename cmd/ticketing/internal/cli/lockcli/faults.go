@@ -36,6 +36,9 @@ func RenewFault(ctx context.Context, err error) *cli.Fault {
 	switch o.Err {
 	case client.ErrNotCurrent:
 		a = cli.Advice{Means: "The lock is lost: it was released, or its lease has expired. Another holder may have it now.", Todo: "Stop the work that the lock protects."}
+	case client.ErrBusy:
+		a.Means = "The lock was not renewed. During a grace period, the server can't confirm a reservation."
+		a.Todo = `Try again later. "ticketing status" on the server shows when the grace period ends.`
 	case client.ErrDataLost:
 		a = unknownToken("If it is right, stop the work that the lock protects.")
 	case client.ErrIndeterminate:

@@ -34,7 +34,7 @@ var outcomes = []Outcome{
 		cli.Advice{Means: "The server rejected the client token. Nothing was released.", Todo: TokenTodo}},
 	{client.ErrNotConnected, "not_connected", exitcode.Error, exitcode.RunUnavailable,
 		cli.Advice{Means: "No server is reachable. Nothing was acquired.", Todo: unreachableTodo},
-		cli.Advice{Means: "No server is reachable. The lock was not released; it is free when its lease expires.", Todo: unreachableTodo}},
+		cli.Advice{Means: "No server is reachable. The lock was not released; it is free when its lease or reservation ends.", Todo: unreachableTodo}},
 	{client.ErrBusy, "busy", exitcode.Busy, exitcode.RunUnavailable,
 		cli.Advice{
 			Means: "The server has reached a limit, is shutting down, or is in its grace period after a restore or a crash. Nothing was acquired.",
@@ -103,7 +103,7 @@ var outcomes = []Outcome{
 		cli.Advice{}},
 	{client.ErrTimeout, "other_timeout", exitcode.Timeout, exitcode.RunUnavailable,
 		cli.Advice{Means: "Nothing was acquired, and it is unknown whether another client does the work.", Todo: "Try again, or wait longer with --wait."},
-		cli.Advice{Means: "The release could not be sent in time. The lock is free when its lease expires.", Todo: "Try again."}},
+		cli.Advice{Means: "The release could not be sent in time. The lock is free when its lease or reservation ends.", Todo: "Try again."}},
 	{client.ErrDataLost, "data_lost", exitcode.NotCurrent, exitcode.RunLost,
 		cli.Advice{Means: "The lock is lost, because the server has lost its data. Another holder may have it now.", Todo: DataLostTodo},
 		unknownToken("If it is right, check the work that was done under this lock.")},
@@ -126,7 +126,7 @@ var outcomes = []Outcome{
 		cli.Advice{Means: "The work succeeded, but the lock may become free before the cooldown is over.", Todo: "Check that no other host repeats the work."},
 		cli.Advice{}},
 	{client.ErrUnsupportedDuration, "unsupported_duration", exitcode.Usage, exitcode.RunError,
-		cli.Advice{Means: "A wait must be 0s to 255s, a lease 1s to 250s. Nothing was acquired.", Todo: "Use durations in these ranges."},
+		cli.Advice{Means: "Nothing was acquired.", Todo: "Use a duration in this range."},
 		cli.Advice{Means: "A lease must be 1s to 250s.", Todo: "Use a duration in this range."}},
 	{client.ErrConfig, "config", exitcode.Usage, exitcode.RunError,
 		cli.Advice{Means: "No request was sent.", Todo: "Check the flags, and the files that they name."},
@@ -170,7 +170,7 @@ const JobTokenTodo = "ticketing run does not pass TICKETING_TOKEN on to its comm
 // unknownError is the outcome of all errors that are not in outcomes.
 var unknownError = Outcome{nil, "other", exitcode.Error, exitcode.RunError,
 	cli.Advice{Means: "Nothing was acquired.", Todo: "Try again."},
-	cli.Advice{Means: "The lock may still be held. It is free when its lease expires.", Todo: "Try again."}}
+	cli.Advice{Means: "The lock may still be held. It is free when its lease or reservation ends.", Todo: "Try again."}}
 
 // OutcomeOf returns the outcome of an error of the client library.
 func OutcomeOf(err error) Outcome {
@@ -212,6 +212,6 @@ func (o Outcome) withCauseAdvice(err error) Outcome {
 		return o
 	}
 	o.Acquire = cli.Advice{Means: cause + " Nothing was acquired.", Todo: todo}
-	o.release = cli.Advice{Means: cause + " The lock was not released; it is free when its lease expires.", Todo: todo}
+	o.release = cli.Advice{Means: cause + " The lock was not released; it is free when its lease or reservation ends.", Todo: todo}
 	return o
 }
