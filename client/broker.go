@@ -93,6 +93,7 @@ type Broker struct {
 	isDrained  bool
 	unreleased int
 	unreported int // successes that Close has given up
+	awaited    map[*Ticket]awaitedSuccess
 
 	nextSweep      time.Duration // when the sweeper runs next
 	nextLeaseCheck time.Duration // when expireTickets runs next
@@ -153,6 +154,7 @@ func newBroker(cfg Config) (*Broker, error) {
 		inherited:   inheritedTokens(cfg.Holding),
 		changed:     make(chan struct{}),
 		withContext: make(map[*Ticket]struct{}),
+		awaited:     make(map[*Ticket]awaitedSuccess),
 		drained:     make(chan struct{}),
 		closeDone:   make(chan struct{}),
 		nextSweep:   never,

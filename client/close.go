@@ -19,8 +19,9 @@ const closeTimeout = releaseTimeout
 // and waits for its Release. If some locks couldn't be released, the error says how many, and they
 // stay held until their leases expire.
 //
-// Close also gives up on the successes that Hold is still reporting in the background after ErrNotRecorded or
-// ErrNoCooldown. Its error then matches ErrNotRecorded.
+// If no server has confirmed the success of a job yet, Close waits longer, until that job's lease ends. A signal ends
+// this wait by killing the process, or by ending the context that was passed to Hold or Job. If Close gives up on a
+// success, its error matches ErrNotRecorded.
 func (b *Broker) Close() error {
 	b.mu.Lock()
 	first := !b.closing
@@ -37,6 +38,7 @@ func (b *Broker) Close() error {
 func (b *Broker) close() {
 	b.mu.Lock()
 	b.signal()
+	b.disregardTidiedContexts()
 	b.closeAcquires()
 	b.endAllTickets()
 	b.drain()
@@ -48,6 +50,7 @@ func (b *Broker) close() {
 	case <-timer.C:
 	}
 	timer.Stop()
+	b.awaitSuccesses()
 
 	b.mu.Lock()
 	b.closed = true
@@ -153,10 +156,14 @@ func (b *Broker) drain() {
 	for i := range b.held {
 		for t := b.held[i].head; t != nil; {
 			next := t.next
-			if t.renewal == nil {
-				if b.releases.used >= b.releases.limit {
-					return
-				}
+			_, isAwaited := b.awaited[t]
+			switch {
+			case t.renewal != nil:
+			case isAwaited:
+				b.releaseInBackground(t)
+			case b.releases.used >= b.releases.limit:
+				return
+			default:
 				b.endTicket(t)
 				c := b.calls.Get().(*call)
 				c.op, c.key, c.token, c.purpose = wire.OpRelease, t.key, t.token, forClose

@@ -50,16 +50,19 @@ func (t *Ticket) endWork(now time.Duration) {
 		t.giveUp()
 	}
 	t.workEnded = now
+	t.endedInTime = t.isJob && t.statedEnd.Load() == nil && t.left(t.b.clock.recent()) > 0
 }
 
-// tellsOfLoss reports whether c, which is being sent, releases a lock that was given up, or comes long after the work.
-func (c *call) tellsOfLoss() bool {
+// tellsOfEnd reports whether c, which is being sent, is a release that says how and when its work ended. A success
+// always does, because even its first attempt can arrive after the lease.
+func (c *call) tellsOfEnd() bool {
 	t := c.released
 	if t == nil {
 		return false
 	}
 	isDelayed := t.workEnded != 0 && c.sentAt.mono-t.workEnded >= notableIdle
-	return t.gaveUp || isDelayed
+	isTimelySuccess := t.endedInTime && c.with.Outcome == Succeeded
+	return t.gaveUp || isDelayed || isTimelySuccess
 }
 
 // idle returns wire.Fields.Idle. Too long a time would hide an overlap, so it is rounded down, and leaves out any sleep.
@@ -72,12 +75,15 @@ func (t *Ticket) idle(now time.Duration) time.Duration {
 
 // mayClaimInTime returns wire.Fields.InTime. If a server has ended the lock early without a reason, this host's clock
 // may have stopped, as in a paused virtual machine, and then its count of the lease proves nothing.
-func (t *Ticket) mayClaimInTime() bool { return t.endedInTime && t.statedEnd.Load() != endedEarly }
+func (t *Ticket) mayClaimInTime() bool {
+	stated := t.statedEnd.Load()
+	return t.endedInTime && !t.cutOff && stated != endedEarly && stated != endedByGracePeriod
+}
 
 // addDiagnosis adds the reports to an extended request.
 func (c *call) addDiagnosis(x *wire.Fields) {
 	x.Errored = c.errored
-	if c.tellsOfLoss() {
+	if c.tellsOfEnd() {
 		x.GaveUp, x.Idle = c.released.gaveUp, c.released.idle(c.sentAt.mono)
 		x.Loss, x.LossTime = c.released.loss.reason, c.released.loss.lasted
 		x.InTime = c.released.mayClaimInTime()

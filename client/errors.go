@@ -92,8 +92,9 @@ var (
 	// upgrade, or it may keep its locks in memory, which rules out Schedule and OncePer. Hold didn't call work. After a
 	// release with this error, the lock is still held.
 	ErrUnsupported = errors.New("not supported by the server")
-	// ErrNoCooldown means that the work of Hold succeeded, but no server confirmed
-	// HoldOptions.Cooldown. Don't repeat the work. Another process may get the lock too early.
+	// ErrNoCooldown means that the work succeeded, but no server confirmed its cooldown, or that the success was
+	// recorded only after the lease, when no cooldown can start. Don't repeat the work. Another process may get the
+	// lock too early.
 	ErrNoCooldown = errors.New("the work succeeded, but its cooldown is not confirmed")
 	// ErrUnsupportedDuration means that a duration is out of range. Nothing was sent.
 	ErrUnsupportedDuration = errors.New("unsupported duration")
@@ -121,6 +122,10 @@ var (
 	// was rolled back, or it started without its data. No admin has released the lock, and another client may have held
 	// it at the same time. The error also matches ErrNotCurrent, or ErrLost if it comes from Hold.
 	ErrDataLost = errors.New("the server has lost its data")
+	// ErrGracePeriod means that the server ended the lock because it began a grace period after a crash, in which it
+	// renews no lock. No admin has released the lock, and its lease hadn't expired. The error also matches
+	// ErrNotCurrent, or ErrLost if it comes from Hold.
+	ErrGracePeriod = errors.New("the server ended the lock because it began a grace period after a crash")
 	// ErrProtocol means that the server violated the protocol or closed the connection
 	// with an error. It comes with ErrIndeterminate if the request may have been sent.
 	ErrProtocol = errors.New("protocol error")

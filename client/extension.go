@@ -71,7 +71,7 @@ func (s *session) unsupported() *fault {
 func (s *session) mayExtend(c *call) bool {
 	// That includes each renewal by token, which also brings the stop for a ticket of this broker with that token.
 	asksForNews := s.b.mayBeLost(c)
-	hasDiagnosis := c.errored || c.renewsTicket() || c.tellsOfLoss()
+	hasDiagnosis := c.errored || c.renewsTicket() || c.tellsOfEnd()
 	return s.extended && (s.needsExtension(c) || asksForNews || hasDiagnosis)
 }
 

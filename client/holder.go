@@ -213,6 +213,7 @@ func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (
 		return nil, err
 	}
 	t.inHold = true
+	t.isJob = h.options.isJob() && !h.forCommand
 	t.shared = !h.options.exclusive()
 	if h.options.Schedule != "" && h.answer.Tick != 0 {
 		t.tick = h.timeOf(h.answer.Tick)
@@ -381,6 +382,10 @@ func (h *holder) release(caller, ctx context.Context, locks []*Ticket, with Rele
 			h.b.releaseLost(t, ReleaseOptions{})
 			continue
 		}
+		if t.isJob && t.preventsRepeat(with) {
+			h.b.awaitAtClose(caller, t)
+			defer h.b.stopAwaitingIfEnded(caller, t)
+		}
 		if t.setReleaseOptions(with); away && !closing {
 			h.b.releaseInBackground(t)
 		}
@@ -419,8 +424,8 @@ func (h *holder) releaseOne(caller, ctx context.Context, t *Ticket, with Release
 	}
 	err := h.report(caller, ctx, t, with)
 	switch {
-	case err == nil:
-		return nil
+	case err == nil, errors.Is(err, ErrNoCooldown):
+		return err
 	case !errors.Is(err, ErrNotCurrent):
 		h.b.mu.Lock()
 		h.b.releaseInBackground(t)

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,8 +38,9 @@ const (
 // last two, the function skips the run if the key is unavailable, unless Wait is set. To run work in each call on each
 // host, set EveryCall instead.
 //
-// Job fails without one of these, if the key or an option is invalid, or if ScheduledAt or StartedAt is set. Only a
-// server checks the text of a schedule, so an invalid schedule is logged at each call instead.
+// Job fails without one of these, if the key or an option is invalid, if Cooldown or Minimum is below a second, or if
+// ScheduledAt or StartedAt is set. Only a server checks the text of a schedule, so an invalid schedule is logged at
+// each call instead.
 func (b *Broker) Job(
 	ctx context.Context, key string, options HoldOptions, work func(ctx context.Context, lock *Ticket) error,
 ) (func(), error) {
@@ -48,6 +50,9 @@ func (b *Broker) Job(
 	}
 	if _, err := newHolder(b, []string{key}, options); err != nil {
 		return nil, err
+	}
+	if f := cmp.Or(checkGuard("Cooldown", options.Cooldown), checkGuard("Minimum", options.Minimum)); f != nil {
+		return nil, &callError{op: "hold", key: key, fault: *f}
 	}
 	switch {
 	case options.periodic():
@@ -70,6 +75,15 @@ func (b *Broker) Job(
 			b.loudLogger().LogAttrs(ctx, level, text, slog.String("key", key), slog.Any("error", err))
 		}
 	}, nil
+}
+
+// checkGuard refuses a Job's cooldown or minimum that is too short to keep another host from repeating the run.
+func checkGuard(name string, d time.Duration) *fault {
+	if d == 0 || d >= time.Second {
+		return nil
+	}
+	why := fmt.Sprintf("%s must be 1s to 7 days, not %s; a number without a unit counts in nanoseconds", name, d)
+	return &fault{kind: ErrUnsupportedDuration, detail: why}
 }
 
 // callJob is Hold for one call of a Job. It turns a panic into an error.

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"log/slog"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -169,17 +170,25 @@ func (b *Broker) substitute(c *call, p purpose) {
 
 // afterOutcome does the follow-up work for calls without a caller.
 func (b *Broker) afterOutcome(c *call, now time.Duration) {
+	if c.released != nil && (c.isReport || c.fault.isDecided()) {
+		b.stopAwaiting(c.released)
+	}
 	switch c.purpose {
 	case forAbandoned:
 		b.limiter(c).abandoned--
 	case forCompensation:
 		b.compensations--
-		if c.isReport && b.closing && c.fault != nil && c.fault.kind != ErrNotCurrent {
+		if c.isReport && b.closing && !c.fault.isDecided() {
 			b.unreported++
 		}
-		b.note(note{Event: Event{Kind: EventCompensation, Key: c.key, Node: c.nodeAddr(), Took: now - c.began, Err: c.error(now)}})
+		n := note{Event: Event{Kind: EventCompensation, Key: c.key, Node: c.nodeAddr(), Took: now - c.began}}
+		n.Err = c.error(now)
+		if c.fault == lateForCooldown {
+			n.level, n.text = slog.LevelWarn, "job may run again"
+		}
+		b.note(n)
 	case forClose:
-		if c.fault != nil && c.fault.kind != ErrNotCurrent {
+		if !c.fault.isDecided() {
 			b.unreleased++
 		}
 	case forHold:

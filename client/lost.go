@@ -3,6 +3,7 @@ package client
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
@@ -17,29 +18,46 @@ var unknownToken = &fault{kind: ErrNotCurrent, cause: fmt.Errorf("the fencing to
 // forced is the outcome if the server says that an admin has ended the grant.
 var forced = &fault{kind: ErrNotCurrent, cause: clienthook.ErrForced}
 
+// endedByGracePeriod is the outcome of a renewal that the server refuses because its data may be outdated.
+var endedByGracePeriod = &fault{kind: ErrNotCurrent, cause: ErrGracePeriod}
+
 // endedEarly is the outcome if a grant has ended within its lease, and the server doesn't say why.
 var endedEarly = &fault{
+	kind:  ErrNotCurrent,
+	cause: errors.New("the server ended the lock within its lease, and gave no reason"),
+}
+
+// releasedEarly replaces endedEarly for a basic release, whose reply has no room for the code of an admin's release.
+var releasedEarly = &fault{
 	kind:  ErrNotCurrent,
 	cause: errors.New("the lock was released before its lease ended, probably by an admin"),
 }
 
 // faultsByCode has the outcomes for the codes with which a server explains the end of a grant.
-var faultsByCode = map[string]*fault{wire.CodeLost: dataLost, wire.CodeForced: forced}
+var faultsByCode = map[string]*fault{
+	wire.CodeLost: dataLost, wire.CodeForced: forced, wire.CodeGracePeriod: endedByGracePeriod,
+}
+
+// explainedEnds has the outcomes that say how a grant has ended.
+var explainedEnds = []*fault{dataLost, forced, endedByGracePeriod, endedEarly, releasedEarly}
 
 // isExplained reports whether f says how a grant has ended. f may be nil.
-func (f *fault) isExplained() bool { return f == dataLost || f == forced || f == endedEarly }
+func (f *fault) isExplained() bool { return slices.Contains(explainedEnds, f) }
 
 // notCurrent returns the outcome of c, a release or renewal of a grant that has ended. x are the fields of the reply,
 // or nil.
 func (s *session) notCurrent(c *call, x *wire.Fields, now instant) *fault {
+	isWithinLease := c.released != nil && c.released.inHold && c.released.left(now) > 0
 	switch {
 	case s.saysLost(x): // also after an unanswered release, which most likely went to a connection that the loss broke
 		return dataLost
 	case c.mayBeReleased:
 		return maybeReleasedEarlier
-	case x != nil && x.Code == wire.CodeForced:
-		return forced
-	case c.released != nil && c.released.inHold && c.released.left(now) > 0:
+	case x != nil && faultsByCode[x.Code] != nil:
+		return faultsByCode[x.Code]
+	case isWithinLease && x == nil:
+		return releasedEarly
+	case isWithinLease:
 		return endedEarly
 	}
 	return replyFaults[wire.OpNotCurrent]
@@ -59,7 +77,7 @@ func (t *Ticket) notCurrent() *fault {
 
 // noteStatedEnd remembers what the error of a release says about the end of the grant.
 func (t *Ticket) noteStatedEnd(err error) {
-	for _, stated := range []*fault{dataLost, forced, endedEarly} {
+	for _, stated := range explainedEnds {
 		if errors.Is(err, stated.cause) {
 			t.statedEnd.Store(stated)
 		}

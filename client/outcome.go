@@ -25,8 +25,9 @@ const (
 	Interrupted Outcome = wire.OutcomeInterrupted
 )
 
-// ReportTimeout is how long Hold waits for a server to record the success of a job. After that, the broker keeps trying
-// in the background until the job's period or cooldown is over, for at most 7 days, or until it is closed.
+// ReportTimeout is how long Hold waits for a server to record the success of a job, unless the lease lasts longer or
+// its context ends. After that, the broker keeps trying in the background until the job's period or cooldown is over,
+// for at most 7 days, or until it is closed.
 const ReportTimeout = 30 * time.Second
 
 // outcomeOf returns the outcome of work that has returned err. stopped is the error of its context at that
@@ -134,12 +135,13 @@ func unanswered(err error) bool {
 }
 
 // report releases t, also if caller has ended. If the outcome must be recorded, it tries again until
-// ReportTimeout or the end of caller.
+// ReportTimeout and the lease are over, or caller ends. Close could wait instead, but log.Fatal skips it.
 func (h *holder) report(caller, ctx context.Context, t *Ticket, with ReleaseOptions) error {
 	if !h.mustRecord(with) {
 		return t.ReleaseWith(ctx, with)
 	}
-	repeat, cancel := context.WithTimeout(caller, ReportTimeout-releaseTimeout/2) // the last attempt ends on time
+	limit := max(ReportTimeout-releaseTimeout/2, t.left(h.b.clock.now())) // the last attempt outlasts it
+	repeat, cancel := context.WithTimeout(caller, limit)
 	defer cancel()
 	return t.releaseUntilAnswered(ctx, repeat, with)
 }

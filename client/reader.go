@@ -225,9 +225,12 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 	} else {
 		s.b.patience.noteAnswer(now.mono - c.sentAt.mono)
 	}
+	isLate := r.Op == wire.OpRelease && r.Ext != nil && r.Ext.Code == wire.CodeLate
 	switch {
 	case c.op == wire.OpCancel:
 		f = nil // either way, the claim has no grant now
+	case isLate && c.with.Cooldown > 0:
+		f = lateForCooldown
 	case c.op == wire.OpRenew && c.ticket != nil:
 		f = s.b.applyRenewal(c, f, now)
 	case c.op == wire.OpRenew && f != nil && c.purpose == forCaller: // Broker.Renew

@@ -147,11 +147,13 @@ func (b *Broker) releaseInBackground(t *Ticket) {
 	} else {
 		c = b.newCompensation(t.key, backgroundReleaseTimeout, now)
 	}
-	if c != nil {
-		c.token = t.token
-		c.setRelease(t, with, t.trace)
-		b.admit(c, now)
+	if c == nil {
+		b.stopAwaiting(t)
+		return
 	}
+	c.token = t.token
+	c.setRelease(t, with, t.trace)
+	b.admit(c, now)
 }
 
 // compensate releases a grant that no ticket holds. If too many such releases are pending, it

@@ -13,7 +13,7 @@ import (
 //
 //	nil                the lease was renewed; Remaining and Context reflect it
 //	ErrNotCurrent      the lock is lost: its lease expired, or it was released. The error
-//	                   also matches ErrDataLost if the server has lost its data
+//	                   also matches ErrDataLost or ErrGracePeriod if that is the reason
 //	ErrIndeterminate   no answer; the lease may last longer than Remaining says
 //	any other error    not renewed; the lease is unchanged
 func (t *Ticket) Renew(ctx context.Context, lease time.Duration) error {
@@ -96,6 +96,9 @@ func (b *Broker) renew(ctx context.Context, r renewRequest) (reserved time.Durat
 func (b *Broker) applyRenewal(c *call, refusal *fault, now instant) *fault {
 	t := c.ticket
 	switch {
+	case t.currentState() == ticketLapsing && refusal != nil: // the loss of another key was only noticed first
+		t.giveUpFor(loss{})
+		return refusal
 	case t.currentState() != ticketHeld: // released or detached in the meantime
 		return refusal
 	case refusal != nil:

@@ -6,8 +6,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// Leases don't advance while no node serves, so a success that arrives after a long outage still keeps the waiting
-// hosts from repeating the run.
+// A success that arrives late can still keep other hosts from repeating the run. Leases don't advance while no node
+// serves, and after the lease, the server records the success unless another run has begun.
 
 const (
 	// longestReport limits how long the client tries to report a success.
@@ -15,6 +15,15 @@ const (
 	// maxReports replaces maxCompensations for such reports, so that plain releases can't take their room.
 	maxReports = 2 * maxCompensations
 )
+
+// lateForCooldown is the outcome of a release with a cooldown whose result the server has recorded after the lease.
+var lateForCooldown = &fault{
+	kind:   ErrNoCooldown,
+	detail: "the result was recorded only after the lease had expired, so no cooldown has started",
+}
+
+// isDecided reports whether a release with the outcome f, which may be nil, needs no further attempt.
+func (f *fault) isDecided() bool { return f == nil || f == lateForCooldown || f.kind == ErrNotCurrent }
 
 // preventsRepeat reports whether other hosts may repeat the work of t unless this release arrives.
 func (t *Ticket) preventsRepeat(with ReleaseOptions) bool {

@@ -77,7 +77,8 @@ type Ticket struct {
 	loss        loss          // with gaveUp: why
 	cutOff      bool          // its work has returned, but may have left a call running
 	workEnded   time.Duration // on the monotonic clock; 0 while the work may be running
-	endedInTime bool          // "ticketing run" knows that its command ended within the lease
+	isJob       bool          // its work is a function that Hold runs as a job
+	endedInTime bool          // the work of a job, or the command of "ticketing run", has ended within the lease
 }
 
 // ticketState is the state of a ticket, apart from the expiry of its lease.
@@ -305,6 +306,9 @@ func (t *Ticket) setReleaseOptions(o ReleaseOptions) {
 
 // ReleaseWith is [Ticket.Release] with options. Invalid options leave the ticket unchanged. After
 // another failure, [Ticket.Close] and [Broker.Close] try again with the same options.
+//
+// If a job's success arrives after the lease, the server can still record it. The result is then nil, or ErrNoCooldown
+// if the options have a cooldown.
 func (t *Ticket) ReleaseWith(ctx context.Context, options ReleaseOptions) error {
 	r := ticketRelease{ticket: t, options: options}
 	return r.end(r.attempt(ctx))
@@ -351,7 +355,7 @@ func (r *ticketRelease) attempt(ctx context.Context) error {
 		t.mayBeReleased.Store(true)
 	}
 	switch {
-	case err == nil:
+	case err == nil, errors.Is(err, ErrNoCooldown):
 		t.state.Store(uint32(ticketReleased))
 	case errors.Is(err, ErrNotCurrent):
 		t.noteStatedEnd(err)
