@@ -12,12 +12,16 @@ type Leftover uint32
 const (
 	// RemoteWork means that the command had started work elsewhere, which may still be running.
 	RemoteWork Leftover = 1 << 16
-	// StoppedChildren means that the command had succeeded, but that its child processes didn't end in time.
+	// StoppedChildren means that the command had succeeded, but that its child processes were stopped, or that one failed.
 	StoppedChildren Leftover = 2 << 16
 )
 
 // signalBits are those of a Code that a Leftover leaves to the signal.
 const signalBits = 1<<16 - 1
+
+// FailedChild marks the rest of a Code with StoppedChildren as the exit code of a child process that has failed. Such a
+// report has the Ending Signalled, because leaders of 0.11.0 see no Leftover in the Ending Failed.
+const FailedChild = 1 << 15
 
 // Leftover returns 0 if the report has none.
 func (r Report) Leftover() Leftover {
@@ -29,8 +33,19 @@ func (r Report) Leftover() Leftover {
 	return 0
 }
 
-// ExitOrSignal returns the Code without its Leftover.
-func (r Report) ExitOrSignal() uint32 { return r.Code - uint32(r.Leftover()) }
+// HasFailedChild reports whether the command had succeeded, but one of its child processes then failed by itself.
+func (r Report) HasFailedChild() bool {
+	return r.Leftover() == StoppedChildren && r.Code&FailedChild != 0
+}
+
+// Plain returns the report as people see it: its Code is only an exit code or a signal.
+func (r Report) Plain() Report {
+	code := r.Code - uint32(r.Leftover())
+	if r.HasFailedChild() {
+		return Report{Ending: Failed, Code: code - FailedChild}
+	}
+	return Report{Ending: r.Ending, Code: code}
+}
 
 // BarsTakeover reports whether no other run may start for this run's period, unless it has Again.
 func (r *Run) BarsTakeover() bool { return r.Leftover() != 0 && r.PeriodEnd != 0 && r.Watch == 0 }

@@ -29,8 +29,8 @@ func TestTheWireAndTheTableAgree(t *testing.T) {
 	want := []int64{int64(lock.Succeeded), int64(lock.Failed), int64(lock.Signalled), int64(lock.TimedOut), int64(lock.CutShort), lock.MaxZone, lock.MaxNote, lock.Unlimited, lock.MaxPlanText}
 	got = append(got, wire.BaseLevel, wire.MaxBy, wire.MaxReason, wire.MaxFile)
 	want = append(want, lock.BaseLevel, lock.MaxBy, lock.MaxReason, lock.MaxFile)
-	got = append(got, wire.ExitRemoteWork, wire.ExitStoppedChildren)
-	want = append(want, int64(lock.RemoteWork), int64(lock.StoppedChildren))
+	got = append(got, wire.ExitRemoteWork, wire.ExitStoppedChildren, wire.ExitFailedChild)
+	want = append(want, int64(lock.RemoteWork), int64(lock.StoppedChildren), lock.FailedChild)
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

@@ -43,9 +43,12 @@ func (s *Service) mayBecomeBarred(w *waiter) bool {
 func (t *table) noTakeover(w *waiter) *wire.Fields {
 	run, _ := t.job(w.key).BarredBy(&w.options.Schedule)
 	if run.Leftover() == lock.StoppedChildren {
-		return failure(wire.CodeNoTakeover,
-			"the command has already run on %q, but its child processes had to be stopped: "+
-				"check their work, and add --again to repeat the run", run.Holder)
+		what := "had to be stopped"
+		if run.HasFailedChild() {
+			what = "didn't all succeed"
+		}
+		return failure(wire.CodeNoTakeover, "the command has already run on %q, but its child processes %s: "+
+			"check their work, and add --again to repeat the run", run.Holder, what)
 	}
 	return failure(wire.CodeNoTakeover, "the run on %q was stopped, but its work may still be running: "+
 		"check that it has ended, and add --again to repeat the run", run.Holder)

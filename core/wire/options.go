@@ -58,8 +58,11 @@ const (
 // A client adds one of these to Options.Exit if it has stopped the work, and no other run may start in the same period.
 const (
 	ExitRemoteWork      = 1 << 16 // the work was started elsewhere, and may still be running
-	ExitStoppedChildren = 2 << 16 // the command had succeeded, but its child processes didn't end in time
+	ExitStoppedChildren = 2 << 16 // the command had succeeded, but its child processes were stopped, or one failed
 )
+
+// ExitFailedChild is added to ExitStoppedChildren, together with the exit code of a child process that has failed.
+const ExitFailedChild = 1 << 15
 
 // Options are the fields for jobs, shared locks and observers. Times are Unix milliseconds.
 type Options struct {

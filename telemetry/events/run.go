@@ -31,12 +31,13 @@ func (r *Recorder) RunTraced(e *service.RunEvent, trace string) {
 
 // ReportDetails returns new details that have an outcome, with its exit code or signal.
 func ReportDetails(r lock.Report) *Details {
-	d := &Details{Outcome: r.Ending.String(), StillRunning: r.Leftover() == lock.RemoteWork}
-	switch r.Ending {
+	plain := r.Plain()
+	d := &Details{Outcome: plain.Ending.String(), StillRunning: r.Leftover() == lock.RemoteWork}
+	switch plain.Ending {
 	case lock.Failed:
-		d.ExitCode = r.Code
+		d.ExitCode = plain.Code
 	case lock.Signalled, lock.Interrupted:
-		d.Signal = r.ExitOrSignal()
+		d.Signal = plain.Code
 	}
 	return d
 }

@@ -60,10 +60,10 @@ func describeEntry(j *lock.Job, r lock.Run, now time.Time, c Causes) *Run {
 
 // addStop adds an operator's request to stop to the text of a run.
 func (f *Run) addStop(r *lock.Run) {
-	switch r.Ending {
-	case 0:
+	switch {
+	case r.Ending == 0:
 		f.extend(askedToStop(r))
-	case lock.Interrupted:
+	case r.Ending == lock.Interrupted && r.Leftover() != lock.StoppedChildren:
 		f.Text, f.Detail = "stopped by "+stopCause(r), ""
 	default:
 		f.extend(", after a request to stop by " + stopCause(r))

@@ -66,13 +66,14 @@ func (r *Runs) write() {
 }
 
 func (f *failedRun) attributes() []any {
-	list := []any{"key", f.key, "outcome", f.Ending.String()}
+	plain := f.Plain()
+	list := []any{"key", f.key, "outcome", plain.Ending.String()}
 	switch {
-	case f.ExitOrSignal() == 0:
-	case f.Ending == lock.Failed:
-		list = append(list, "exit_code", f.Code)
+	case plain.Code == 0:
+	case plain.Ending == lock.Failed:
+		list = append(list, "exit_code", plain.Code)
 	default:
-		list = append(list, "signal", f.ExitOrSignal())
+		list = append(list, "signal", plain.Code)
 	}
 	list = append(list, "client", f.Holder, "run", f.Token, "watched", f.Watch != 0)
 	list = append(list, "ended", time.Unix(0, int64(f.End)).UTC(), "duration", (f.End - f.Start).Round(time.Millisecond))

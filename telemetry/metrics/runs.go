@@ -22,5 +22,5 @@ func (c *runCounts) send(ch chan<- prometheus.Metric, to sendFunc, prefix string
 func (l *Locks) RunEnded(e *service.RunEvent) {
 	l.buffer.mu.Lock()
 	defer l.buffer.mu.Unlock()
-	l.countInNamespace(e.Namespace, func(c *NamespaceCounts) { c.runs[e.Run.Ending]++ })
+	l.countInNamespace(e.Namespace, func(c *NamespaceCounts) { c.runs[e.Run.Plain().Ending]++ })
 }

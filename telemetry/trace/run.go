@@ -102,7 +102,7 @@ func (t *Tracer) identify(q *request, chosen id) {
 		q.id = chosen
 	}
 	givenUp := q.run.Watch != 0 && (q.run.Ending == lock.Lost || q.run.Ending == lock.Finished)
-	if givenUp { // its result can follow, in a span of its own
+	if givenUp || q.run.Late { // a loss and the result that corrects it each have a span
 		q.id.span = t.childOf(q.id, int(q.run.End))
 	}
 }
@@ -110,6 +110,7 @@ func (t *Tracer) identify(q *request, chosen id) {
 // runTrace returns the span that covers a run.
 func (t *Tracer) runTrace(q *request) *Trace {
 	run := q.run
+	run.Report = run.Plain()
 	span := Span{
 		ID: q.id.span, Parent: q.parent.span, Name: SpanRun, Start: time.Unix(0, int64(run.Start)), End: time.Unix(0, int64(run.End)),
 		Error: runErrors[run.Ending], Links: linksTo(q.grant.acquire),
@@ -128,11 +129,11 @@ func (t *Tracer) runTrace(q *request) *Trace {
 		span.Attributes = append(span.Attributes, errorTypeAttr.String(run.Ending.String()))
 	}
 	switch {
-	case run.ExitOrSignal() == 0: // the holder didn't report one
+	case run.Code == 0: // the holder didn't report one
 	case run.Ending == lock.Failed:
 		span.Attributes = append(span.Attributes, processExitAttr.Int64(int64(run.Code)))
 	case run.Ending == lock.Signalled, run.Ending == lock.Interrupted:
-		span.Attributes = append(span.Attributes, processExitAttr.Int64(signalExit+int64(run.ExitOrSignal())))
+		span.Attributes = append(span.Attributes, processExitAttr.Int64(signalExit+int64(run.Code)))
 	}
 	span.Attributes = appendReport(span.Attributes, run.Report)
 	span.Attributes = q.loss.appendTo(span.Attributes)

@@ -267,13 +267,14 @@ func (t *Tracer) endTrace(q *request) *Trace {
 
 // appendReport appends the outcome that a holder reported, if there is one.
 func appendReport(list []attribute.KeyValue, r lock.Report) []attribute.KeyValue {
+	r = r.Plain()
 	switch {
 	case r.Ending == 0:
 		return list
 	case r.Code != 0 && r.Ending == lock.Failed:
 		list = append(list, exitCodeAttr.Int64(int64(r.Code)))
-	case r.ExitOrSignal() != 0 && r.Ending == lock.Signalled:
-		list = append(list, signalAttr.Int64(int64(r.ExitOrSignal())))
+	case r.Code != 0 && r.Ending == lock.Signalled:
+		list = append(list, signalAttr.Int64(int64(r.Code)))
 	}
 	return append(list, workAttr.String(r.Ending.String()))
 }
