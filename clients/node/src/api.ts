@@ -30,6 +30,7 @@ export interface Body {
   by?: string;
   reason?: string;
   released?: boolean;
+  late?: boolean;
   lost?: boolean;
   known_ms?: number;
   version?: string;

@@ -114,7 +114,10 @@ export class StoppedError extends LockError {
 
 /**
  * Your work succeeded, but no server confirmed that it recorded the success or started the cooldown. The job may
- * therefore run again.
+ * therefore run again. The code "late" means that the success was recorded, but too late to start the cooldown.
+ *
+ * The library keeps reporting the success, and delays the end of your program for that until the lease is over. An
+ * uncaught error or `process.exit` ends the program at once, so catch this error.
  */
 export class UnconfirmedError extends LockError {
   static override readonly name: string = 'UnconfirmedError';

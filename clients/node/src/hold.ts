@@ -8,6 +8,7 @@ import type { Children } from './children';
 import { type Call, Claim, leaveStarts, timeLeft, timeWaited } from './claim';
 import { type Client, traceHeaders } from './client';
 import { LockLostError, PeriodOverError, StoppedError, UnavailableError, UnconfirmedError } from './errors';
+import { delayExit, warnOfExitInJob } from './exit';
 import { Lease } from './lease';
 import { Lock, type Outcome, type Tenure } from './lock';
 import { Nesting, enclose, tokensOf } from './nesting';
@@ -20,6 +21,8 @@ const RELEASE_WAIT = 5 * SECOND;
 const REPORT_WAIT = 30 * SECOND; // it completes a period or starts a cooldown
 const CLEANUP_WAIT = SECOND; // the result is already an error
 const URGENT_WAIT = 250; // no server has answered the acquire either, or the next tick is near
+
+const NO_COOLDOWN = 'the success was recorded after the lease had expired, so no cooldown has started';
 
 const CHILD_WARNING = 10 * SECOND; // about an aborted child process that keeps the lock
 const PROMPT_GRANT = SECOND; // a run that gets its grant this fast may start, although its period has just ended
@@ -43,28 +46,38 @@ export interface Acquired {
 
 /** @internal */
 export function hold<T>(client: Client, terms: Terms, work: Work<T>, source: Source): Promise<T> {
-  return acquireAll(client, terms, source, async (acquired) => {
-    const result = await run(acquired, work);
-    if (acquired.tenure.children?.isAnyRunning) await awaitChildren(acquired, acquired.tenure.children);
-    acquired.leave();
-    return finish(acquired, result);
-  });
+  return acquireAll(client, terms, source, async (acquired) => finish(acquired, await perform(acquired, work)));
+}
+
+/** @internal Runs the work, waits for what it has left running, and ends the renewals. */
+export async function perform<T>(acquired: Acquired, work: Work<T>): Promise<Result<T>> {
+  const { call, tenure } = acquired;
+  const ignoreExit = call.terms.isJob ? warnOfExitInJob(warnerOf(call)) : undefined;
+  const result = await run(acquired, work);
+  if (tenure.children?.isAnyRunning) await awaitChildren(acquired, tenure.children);
+  ignoreExit?.();
+  acquired.leave();
+  return result;
+}
+
+/** Returns a function that logs a warning about the call's first key. */
+function warnerOf({ client, terms }: Call): (message: string) => void {
+  return (message) => client.warn(`lock ${JSON.stringify(terms.keys[0])}: ${message}`);
 }
 
 /**
- * Aborts the lock's signal, and waits until the aborted child processes have exited. A loss doesn't end that wait,
+ * Aborts the lock's signal, and waits until the aborted child processes have ended. A loss doesn't end that wait,
  * because the release would free a key that the server still keeps, as it does while an admin's release waits.
  */
 async function awaitChildren({ call, tenure }: Acquired, children: Children): Promise<void> {
-  const { lease } = tenure;
-  const [key] = call.terms.keys;
-  lease.cancel(new LockLostError(key, 'released', releasedMessage(call.terms)));
+  const warn = warnerOf(call);
+  tenure.lease.cancel(new LockLostError(call.terms.keys[0], 'released', releasedMessage(call.terms)));
   const cancelWarning = after(CHILD_WARNING, () => {
-    const processes = children.stopping.join(', ');
-    lease.warn(`lock ${JSON.stringify(key)} is not released until these aborted children have exited: ${processes}`);
+    warn(`not released until these aborted children and their own have ended: ${children.stopping.join(', ')}`);
   });
   await children.stopped();
   cancelWarning();
+  if (children.hasLeftovers) warn('releasing, although a process that an aborted child has started is still running');
 }
 
 function releasedMessage({ isHandle }: Terms): string {
@@ -106,7 +119,7 @@ export async function acquireAll<T>(
       await within(Math.min(isUrgent ? URGENT_WAIT : CLEANUP_WAIT, timeLeft(call)), cancels);
       if (error !== lease.loss()) throw error;
       if (timeWaited(call) >= terms.wait) throw lostTooEarly(lease.loss());
-      client.warn(`lock ${JSON.stringify(terms.keys[0])}: lost before the work began, so the wait starts again`);
+      warnerOf(call)('lost before the work began, so the wait starts again');
       continue;
     }
 
@@ -137,7 +150,8 @@ function checkPeriod({ terms, startedAt }: Call, grant: Body | undefined): void 
   throw new PeriodOverError(terms.keys[0], 'period_over', 'the period ended before the lock was granted');
 }
 
-interface Result<T> {
+/** @internal */
+export interface Result<T> {
   settled: PromiseSettledResult<T>;
   /** The stop or the caller's abort, after which the work may be incomplete. */
   interruption?: { reason: unknown };
@@ -159,7 +173,8 @@ function stemsFrom(error: unknown, reason: unknown): boolean {
 }
 
 /** Reports whether a signal or a timeout rejected the work. A request or child process that it awaited may go on. */
-function isCutOff({ thrownByCheck }: Tenure, { settled, interruption }: Result<unknown>): boolean {
+function isCutOff({ thrownByCheck, children }: Tenure, { settled, interruption }: Result<unknown>): boolean {
+  if (children?.hasLeftovers) return true;
   if (settled.status === 'fulfilled') return false;
   let error = settled.reason as Error | undefined;
   for (let depth = 0; error && depth < MAX_CAUSES; depth++) {
@@ -199,44 +214,61 @@ function releaseFields({ isJob, options }: Terms, outcome: Outcome, { settled }:
   return fields;
 }
 
-/** @internal Releases the keys, and returns the work's value or throws. A loss wins over all other errors. */
-export async function finish<T>({ call, tenure, claims }: Acquired, result: Result<T>): Promise<T> {
+/** @internal Releases the keys, and returns the loss if there was one. It throws if a success is unconfirmed. */
+export async function release(acquired: Acquired, result: Result<unknown>): Promise<LockLostError | undefined> {
+  const { call, tenure, claims } = acquired;
   const { client, terms } = call;
   const { lease } = tenure;
-  const { settled, interruption } = result;
   const outcome = outcomeOf(tenure, result);
   const fields = releaseFields(terms, outcome, result);
-  const hasErrored = settled.status === 'rejected' && !isSuccess(outcome);
-  const wasCutOff = isCutOff(tenure, result);
-  const needsRecord = isSuccess(outcome) && Boolean(terms.isPeriodic || terms.options.cooldown);
+  const hasErrored = result.settled.status === 'rejected' && !isSuccess(outcome);
+  const ending = { isSuccess: isSuccess(outcome), hasErrored, wasCutOff: isCutOff(tenure, result) };
+  const needsRecord = ending.isSuccess && Boolean(terms.isPeriodic || terms.options.cooldown);
   const usualWait = needsRecord ? REPORT_WAIT : RELEASE_WAIT;
-  const release = async (claim: Claim): Promise<Answer & { key: string }> => {
-    const delivery = claim.release(fields, { isSuccess: isSuccess(outcome), hasErrored, wasCutOff });
+  const lacksCooldown = ({ body }: Answer) => Boolean(body.late && terms.options.cooldown);
+  const releaseKey = async (claim: Claim): Promise<Answer & { key: string }> => {
+    const { key } = claim;
+    const warn = (message: string) => client.warn(`lock ${JSON.stringify(key)}: ${message}`);
+    const delivery = claim.release(fields, ending);
+    if (terms.isJob && ending.isSuccess) void delayExit(delivery, () => lease.left(key), warn);
     const answer = await within(lease.loss() ? CLEANUP_WAIT : usualWait, delivery);
-    return { key: claim.key, ...(answer ?? failure('unknown', lease.obstacle || 'no server answered')) };
+    if (answer) return { key, ...answer };
+
+    void delivery.then((later) => lacksCooldown(later) && warn(NO_COOLDOWN));
+    return { key, ...failure('unknown', lease.obstacle || 'no server answered') };
   };
   if (claims.length > 1) client.servers.gather?.();
-  const answers = await Promise.all(claims.map(release));
+  const answers = await Promise.all(claims.map(releaseKey));
 
   const taken = answers.find(({ code }) => code === 'not_current');
   const loss = lease.loss() ?? (taken && new LockLostError(taken.key, 'lost', `lost: ${taken.message}`));
+  if (loss) return loss;
+
+  for (const { key, code, message } of answers.filter(({ code }) => code !== 'ok')) {
+    if (needsRecord) throw new UnconfirmedError(key, code, `the job succeeded, but may run again: ${message}`);
+    if (code !== 'gone') client.warn(`lock ${JSON.stringify(key)} may stay locked until its lease expires: ${message}`);
+  }
+  const late = answers.find(lacksCooldown);
+  if (late) throw new UnconfirmedError(late.key, 'late', NO_COOLDOWN);
+  return undefined;
+}
+
+/** @internal Releases the keys, and returns the work's value or throws. A loss wins over all other errors. */
+export async function finish<T>(acquired: Acquired, result: Result<T>): Promise<T> {
+  const { settled, interruption } = result;
+  const loss = await release(acquired, result);
   if (loss && settled.status === 'rejected') {
     if (settled.reason instanceof LockLostError) throw settled.reason;
     if (!stemsFrom(settled.reason, loss)) loss.cause = settled.reason;
   }
   if (loss) throw loss;
 
-  for (const { key, code, message } of answers.filter(({ code }) => code !== 'ok')) {
-    if (needsRecord) throw new UnconfirmedError(key, code, `the job succeeded, but may run again: ${message}`);
-    if (code !== 'gone') client.warn(`lock ${JSON.stringify(key)} may stay locked until its lease expires: ${message}`);
-  }
-
   if (settled.status === 'rejected') {
     const isInterruption = interruption && stemsFrom(settled.reason, interruption.reason);
     throw isInterruption ? interruption.reason : settled.reason;
   }
   // Work that was told to stop often returns normally, although it is incomplete.
-  const mustTell = terms.isJob || interruption?.reason instanceof StoppedError;
-  if (interruption && mustTell && !isSuccess(outcome)) throw interruption.reason;
+  const mustTell = acquired.call.terms.isJob || interruption?.reason instanceof StoppedError;
+  if (interruption && mustTell && !isSuccess(outcomeOf(acquired.tenure, result))) throw interruption.reason;
   return settled.value;
 }

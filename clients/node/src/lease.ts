@@ -26,6 +26,7 @@ export class Lease {
   /** Called once, when the lock is lost. */
   onLoss = (loss: LockLostError) => this.warn(loss.message);
   readonly #ends = new Map<string, number>();
+  readonly #lostKeys = new Set<string>();
   readonly #work = new Aborter();
   #loss?: LockLostError;
   #untilMaximum = () => Infinity;
@@ -87,7 +88,7 @@ export class Lease {
   /** Reports whether this key itself is lost, and not only another one of the hold. */
   isLost(key: string): boolean {
     if (!this.#loss) return false;
-    return this.#loss.key === key || this.left(key) <= 0 || this.#untilMaximum() <= 0;
+    return this.#lostKeys.has(key) || this.left(key) <= 0 || this.#untilMaximum() <= 0;
   }
 
   /** Counts a grant or a renewal. A key that has expired stays expired. */
@@ -101,6 +102,7 @@ export class Lease {
   }
 
   lose(key: string, reason: string): void {
+    this.#lostKeys.add(key);
     if (this.#loss || this.ended.aborted) return;
     this.#loss = new LockLostError(key, 'lost', `lost: ${reason}`);
     this.#work.abort(() => this.#loss);

@@ -62,7 +62,7 @@ export class Lock {
   /**
    * Aborts when the lock is lost, an admin stops the work, the `signal` that you passed to `hold` aborts, or the work
    * has ended. Pass it to `fetch`, streams and child processes. `hold` keeps the lock until a child that was aborted
-   * has exited.
+   * has exited, and then for up to one lease while the processes that it has started keep its output pipes open.
    */
   get signal(): AbortSignal {
     return this.#tenure.lease.signal.toAbortSignal();

@@ -4,7 +4,7 @@ import { inspect } from 'node:util';
 import type { Servers } from './api';
 import { Client } from './client';
 import { Cluster } from './cluster';
-import { AlreadyDoneError, HeldError, LockError } from './errors';
+import { AlreadyDoneError, HeldError, LockError, UnconfirmedError } from './errors';
 import { Handle } from './handle';
 import { type Work, acquireAll, hold } from './hold';
 import { checkKey } from './key';
@@ -134,6 +134,7 @@ export class Locks {
    *
    * The options must say what keeps other hosts from repeating a run: `schedule`, `oncePer`, `cooldown` or `minimum`.
    * With only the last two, `wait` defaults to 0. To run the job in each call on each host, set `everyCall` instead.
+   * `cooldown` and `minimum` must be at least a second, and `overdue` at least the time between two runs.
    *
    * The returned function never rejects. It skips the run if the job has already succeeded, is paused, or is held by
    * another client for the whole `wait`, and it logs every failure. To handle the errors yourself, use `hold`.
@@ -164,7 +165,8 @@ export class Locks {
       } catch (error) {
         const isSkip = !hasStarted && (error instanceof AlreadyDoneError || error instanceof HeldError);
         const isPlain = error instanceof LockError && (!hasStarted || error.cause === undefined);
-        const problem = `job ${JSON.stringify(key)} ${hasStarted ? 'has no recorded success' : 'did not run'}`;
+        const result = error instanceof UnconfirmedError ? 'may run again' : 'has no recorded success';
+        const problem = `job ${JSON.stringify(key)} ${hasStarted ? result : 'did not run'}`;
         if (!isSkip) this.client.warn(`${problem}: ${isPlain ? error.message : inspect(error)}`);
       }
     };

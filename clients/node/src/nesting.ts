@@ -37,7 +37,7 @@ const runningHolds = () => (context.getStore() ?? []).filter(isRunning);
 
 function adopt(child: ChildProcess): void {
   for (const { tenure } of runningHolds()) {
-    tenure.children ??= new Children();
+    tenure.children ??= new Children(tenure.lease);
     tenure.children.add(child);
   }
 }

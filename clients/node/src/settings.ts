@@ -7,6 +7,7 @@ import { resolve } from 'node:path';
 import { type ConnectionOptions, checkServerIdentity, createSecureContext } from 'node:tls';
 import { type ClientFile, checkedToken, parseClientFile, readText, trim } from './client-file';
 import { messageOf } from './errors';
+import { filesOfOtherServers } from './installed';
 
 /** The options that say which servers to use and how to authenticate. */
 export interface ConnectOptions {
@@ -18,7 +19,8 @@ export interface ConnectOptions {
   clientFile?: string;
   /**
    * The URL of one server's HTTP API, such as "https://locks.example:5227", or the URLs of the nodes of one cluster.
-   * The default is the environment variable TICKETING_URL, or else a server on this machine.
+   * The default is the environment variable TICKETING_URL, or else a server on this machine, unless a client file for
+   * another server is installed.
    */
   urls?: string | readonly string[];
   /** The client token, the secret that lets a program acquire locks. The default is the variable TICKETING_TOKEN. */
@@ -162,13 +164,23 @@ function triesToNameServer(options: ConnectOptions): boolean {
   return !isPlain || hasVariable || 'urls' in options || 'clientFile' in options;
 }
 
+function defaultAddress(): string {
+  const files = filesOfOtherServers();
+  if (files.length === 0) return DEFAULT_ADDRESS;
+  const other = `TICKETING_CLIENT_FILE=${files.join(' or ')} to use that server`;
+  const local = `TICKETING_URL=http://${DEFAULT_ADDRESS} to use the one on this machine`;
+  throw new TypeError(
+    `no server is named, and a client file for another server is installed: set ${other}, or ${local}`,
+  );
+}
+
 function fromSeparateSettings(options: ConnectOptions) {
   const setting = (name: keyof typeof VARIABLES) => String(options[name] ?? variable(VARIABLES[name]));
   const pathOf = (name: keyof typeof VARIABLES) => setting(name) && checkedPath(name, setting(name));
   const textOf = (path: string) => path && readText(path);
 
   const urls = setting('urls').split(',').map(trim).filter(Boolean);
-  if (!triesToNameServer(options)) urls.push(DEFAULT_ADDRESS);
+  if (!triesToNameServer(options)) urls.push(defaultAddress());
   if (urls.length === 0) throw new TypeError('no server: set TICKETING_CLIENT_FILE or TICKETING_URL, or pass urls');
   if (options.token && options.tokenFile) throw new TypeError('pass either token or tokenFile');
   const token = setting('token');

@@ -113,6 +113,7 @@ export interface AcquireOptions extends Pick<HoldOptions, 'lease' | 'slots' | 's
 const DEFAULT_LEASE = 15 * SECOND;
 const MAX_JOB_LEASE = 120 * SECOND; // the longest default; it outlasts an ordinary reboot of a single server
 const LEASES_IN_INTERVAL = 4; // leaves most of a job's interval to the host that takes over from a dead one
+const MAX_COOLDOWN = 7 * DAY; // also of a minimum
 const EARLY = 6 * SECOND; // how early a scheduler may fire
 const SIX_FIELDS = /^\s*[\d*][^\s;]*(\s+[^\s;]+){5}/; // the form of node-cron and NestJS; the server checks the rest
 const PERIODS = { minute: MINUTE, hour: HOUR, day: DAY, week: 7 * DAY };
@@ -126,7 +127,7 @@ const RULES: Record<keyof HoldOptions, string | [number, number]> = {
   shared: 'boolean',
   note: 'string',
   stoppable: 'boolean',
-  minimum: [0, 7 * DAY],
+  minimum: [0, MAX_COOLDOWN],
   job: 'boolean',
   schedule: 'string',
   oncePer: [SECOND, 7 * DAY],
@@ -138,7 +139,7 @@ const RULES: Record<keyof HoldOptions, string | [number, number]> = {
   warnAfter: [0, 365 * DAY],
   alertAfter: [1, 1000],
   keepOutput: 'boolean',
-  cooldown: [0, 7 * DAY],
+  cooldown: [0, MAX_COOLDOWN],
   everyCall: 'boolean',
 };
 
@@ -166,6 +167,12 @@ export function handleTerms(keys: string | readonly string[], options: Partial<A
 export function schedulerTerms(key: string, options: HoldOptions): Terms {
   checkIsObject(options);
   const terms = new Terms(key, { ...options, job: true });
+  // Shorter times were meant as seconds. They wouldn't keep a run from being repeated, or would alert after each.
+  checkRange('cooldown', options.cooldown || undefined, [SECOND, MAX_COOLDOWN]);
+  checkRange('minimum', options.minimum || undefined, [SECOND, MAX_COOLDOWN]);
+  const interval = options.again ? 0 : terms.interval;
+  checkRange('overdue', options.overdue || undefined, [Math.max(interval, SECOND), Infinity]);
+
   if (terms.isPeriodic) return terms;
   // A waiter would repeat the run when the cooldown ends.
   if (options.cooldown || options.minimum) return new Terms(key, { ...terms.options, wait: options.wait ?? 0 });
@@ -185,6 +192,8 @@ export function checkMaximum(maximum: unknown): asserts maximum is number {
 export class Terms {
   readonly keys: [string, ...string[]];
   readonly options: HoldOptions;
+  /** The job's period, or the shortest time that its schedule can have between two runs. Otherwise it is 0. */
+  readonly interval: number;
   readonly lease: number;
   /** A long default lease is renewed like the usual one, because renewals bring the news of a stop or a loss. */
   readonly pace: number;
@@ -210,7 +219,8 @@ export class Terms {
     for (const [name, value] of Object.entries({ ...options, oncePer: this.#period })) checkOption(name, value);
 
     this.options = { ...options };
-    this.lease = options.lease ?? defaultLease(schedule ? shortestGap(schedule) * MINUTE : (this.#period ?? 0));
+    this.interval = schedule ? shortestGap(schedule) * MINUTE : (this.#period ?? 0);
+    this.lease = options.lease ?? defaultLease(this.interval);
     this.pace = options.lease ?? DEFAULT_LEASE;
     this.wait = options.wait ?? Infinity;
     this.maximum = maximum ?? Infinity;
@@ -251,7 +261,7 @@ export class Terms {
   earliestEnd(time: number): number {
     if (!this.#period) {
       const minute = Math.floor((time + EARLY) / MINUTE) * MINUTE;
-      return minute + shortestGap(this.options.schedule ?? '') * MINUTE;
+      return minute + this.interval;
     }
     const clock = new Date(time).toLocaleTimeString('en-GB', { timeZone: this.#zone });
     const sinceMidnight = Date.parse(`1970-01-01T${clock}Z`) + (time % SECOND);
@@ -293,12 +303,13 @@ function checkOption(name: string, value: unknown): void {
   if (!Object.hasOwn(RULES, name)) throw new TypeError(`unknown option ${name}: use ${Object.keys(RULES).join(', ')}`);
   const rule = RULES[name as keyof HoldOptions];
   if (value === undefined) return;
-  if (typeof rule === 'string') {
-    if (typeof value !== rule || value === null) throw new TypeError(`invalid ${name}: its type must be ${rule}`);
-    return;
-  }
-  const [low, high] = rule;
-  if (typeof value === 'number' && value >= low && value <= high) return;
+  if (typeof rule !== 'string') return checkRange(name, value, rule);
+  if (typeof value !== rule || value === null) throw new TypeError(`invalid ${name}: its type must be ${rule}`);
+}
+
+function checkRange(name: string, value: unknown, [low, high]: [number, number]): void {
+  const isInRange = typeof value === 'number' && value >= low && value <= high;
+  if (isInRange || value === undefined) return;
   const names = name === 'oncePer' ? `${Object.keys(PERIODS).join(', ')} or ` : '';
   const advice = `use ${names}a number from ${low} to ${high}; times are milliseconds`;
   throw new RangeError(`invalid ${name} ${inspect(value)}: ${advice}`);

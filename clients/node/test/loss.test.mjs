@@ -96,3 +96,24 @@ for (const [standstill, reason] of [
     assert.equal(reported, reason);
   });
 }
+
+test('the release of each key that the server has refused says so', async (t) => {
+  const network = new Network(t);
+  const resultOf = ({ key }) => (key === 'c' ? { valid_ms: LEASE } : NOT_CURRENT);
+  network.reply = ({ operation, locks }) =>
+    operation === 'renew' ? { body: { results: locks.map(resultOf) } } : undefined;
+  const work = ({ signal }) => sleep(NEVER, null, { signal });
+  await assert.rejects(network.run(network.locks.hold(['a', 'b', 'c'], work)), { code: 'lost' });
+  const givenUp = network.sent('release').filter(({ headers }) => headers['Ticketing-Gave-Up']);
+  assert.deepEqual(givenUp.map(({ key }) => key).sort(), ['a', 'b']);
+});
+
+test("a loss by a grace period has the server's reason, and the job hasn't ended in time", async (t) => {
+  const network = new Network(t);
+  const body = { code: 'not_current', grace_period: true, message: 'the server began a grace period after a crash' };
+  network.reply = ({ operation }) => (operation === 'renew' ? { status: 410, body } : undefined);
+  const hold = network.locks.hold('k', { job: true }, ({ signal }) => once(signal, 'abort'));
+  await assert.rejects(network.run(hold), { message: /^lock "k": lost: renew at \S+ the server began .* crash$/ });
+  const [{ headers }] = network.sent('release');
+  assert.deepEqual(['Ticketing-Idle-Ms' in headers, 'Ticketing-In-Time' in headers], [true, false]);
+});

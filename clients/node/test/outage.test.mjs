@@ -150,6 +150,34 @@ test('a success is reported while it can prevent a repeat, without prolonging it
   assert.equal(network.sent('release').at(-1).cooldown, '3000000ms');
 });
 
+/** Runs a job whose success the server accepts as late, after an outage of some length. */
+function succeedLate(network, options, outage) {
+  const late = { body: { released: true, late: true } };
+  const beginOutage = () => {
+    const end = network.clock + outage;
+    network.reply = ({ operation }) => (network.clock < end ? NO_LEADER : operation === 'release' ? late : undefined);
+  };
+  return network.run(network.locks.hold('k', options, beginOutage));
+}
+
+test('a late success counts as confirmed, and its release says that the work ended in time', async (t) => {
+  const network = new Network(t, ONE_URL);
+  await succeedLate(network, { oncePer: 'day', zone: 'UTC', lease: 15_000 }, 20_000);
+  const { headers } = network.sent('release').at(-1);
+  assert.deepEqual([headers['Ticketing-In-Time'], headers['Ticketing-Idle-Ms'] >= 20_000], ['true', true]);
+  assert.deepEqual(network.warnings, []);
+});
+
+test('a late success says that no cooldown has started, in the log if the call has returned', async (t) => {
+  const network = new Network(t, ONE_URL);
+  const options = { cooldown: 3_600_000 };
+  await assert.rejects(succeedLate(network, options, 20_000), { name: 'UnconfirmedError', message: /no cooldown/ });
+  assert.deepEqual(network.warnings, []);
+  await assert.rejects(succeedLate(network, options, 35_000), /may run again/);
+  await network.pass(10_000);
+  assert.match(network.warnings.join(), /no cooldown/);
+});
+
 test("a scheduled job's lock is renewed as often as any other, and survives a reboot", async (t) => {
   const network = new Network(t, ONE_URL);
   const hold = network.locks.hold('k', { oncePer: 'day', zone: 'UTC' }, async (lock) => {

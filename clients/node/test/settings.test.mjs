@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -34,4 +34,25 @@ test('the local server is the default only if nothing names another one', () => 
   }
   process.env.TICKETING_ADDR = 'locks.invalid:5225';
   assert.throws(() => new Locks(), /TICKETING_URL/);
+});
+
+test("the local server is no default if another server's client file is installed", (t) => {
+  const home = mkdtempSync(join(tmpdir(), 'ticketing-'));
+  t.after(() => rmSync(home, { recursive: true }));
+  mkdirSync(join(home, '.config/ticketing'), { recursive: true });
+  const path = join(home, '.config/ticketing/app.json');
+  const install = (fields) => writeFileSync(path, JSON.stringify({ format: 1, ...fields }));
+  process.env = { HOME: home };
+
+  const local = { addresses: ['localhost:5225'], urls: ['http://127.0.0.1:5227'] };
+  for (const fields of [local, { addresses: ['127.0.0.1'] }, { urls: local.urls }]) {
+    install(fields);
+    assert.doesNotThrow(() => new Locks());
+  }
+  const others = [{ addresses: ['locks.invalid:5225'] }, { urls: ['http://localhost:6227'] }, { tls: true }];
+  for (const fields of [...others, { format: 2 }, { addresses: [], urls: [] }]) {
+    install({ ...local, ...fields });
+    assert.throws(() => new Locks(), { message: new RegExp(`^no server is named.*TICKETING_CLIENT_FILE=${path} `) });
+  }
+  assert.doesNotThrow(() => new Locks({ urls: local.urls }));
 });
