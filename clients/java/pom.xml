@@ -37,7 +37,7 @@
       <version>${shedlock.version}</version>
       <scope>provided</scope>
     </dependency>
-    <!-- The provider and the fence use Spring only if the application has it. -->
+    <!-- The library uses Spring only if the application has it. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-jdbc</artifactId>
@@ -77,6 +77,12 @@
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-orm</artifactId>
+      <version>${spring.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-test</artifactId>
       <version>${spring.version}</version>
       <scope>test</scope>
     </dependency>

@@ -66,6 +66,7 @@ func TestSpringBoot(t *testing.T) {
 	k.a.await(t, "ready")
 	k.b.await(t, "ready")
 	t.Run("outcomes appear among the jobs", k.testOutcomes)
+	t.Run("no deposit is lost inside transactions", k.testDeposits)
 	t.Run("a holder that is cut off", k.testCutOff)
 	t.Run("each trigger runs once", k.testTriggers)
 }
@@ -85,6 +86,24 @@ func (k *bank) testOutcomes(t *testing.T) {
 	if j := k.job(t, "book"); j.Overdue != time.Hour.Milliseconds() {
 		t.Errorf("got %+v, want a limit of an hour", j)
 	}
+}
+
+// testDeposits has two threads in each instance acquire one lock inside their transactions.
+func (k *bank) testDeposits(t *testing.T) {
+	instances, commands := []*instance{k.a, k.b}, []string{"save 50 first", "save 50 second"}
+	for _, i := range instances {
+		for _, command := range commands {
+			i.send(t, command)
+		}
+	}
+	for _, i := range instances {
+		for _, command := range commands {
+			if answer := i.await(t, command); !strings.HasSuffix(answer, "saved") {
+				t.Fatal(answer)
+			}
+		}
+	}
+	k.a.want(t, "wallet", "balance=200;")
 }
 
 // testCutOff cuts A off while it runs two jobs that ignore the interrupt. Only deposit allows a takeover.

@@ -65,6 +65,18 @@ public class Bank {
         System.exit(0);
     }
 
+    /** Deposits an even amount in small steps, between which other deposits roll back. */
+    private static String save(Wallet wallet, int amount) throws InterruptedException {
+        for (int saved = 0; saved < amount; saved += 2) {
+            try {
+                wallet.deposit(true);
+            } catch (IllegalStateException e) {
+                wallet.deposit(false);
+            }
+        }
+        return "saved";
+    }
+
     private static String answer(ApplicationContext context, String command) {
         Jobs jobs = context.getBean(Jobs.class);
         String[] words = command.split(" ");
@@ -75,10 +87,12 @@ public class Bank {
                 case "deposit" -> jobs.deposit(Integer.parseInt(words[1]), paused);
                 case "mail" -> jobs.mail(paused);
                 case "resume" -> jobs.resume();
+                case "save" -> save(context.getBean(Wallet.class), Integer.parseInt(words[1]));
+                case "wallet" -> "balance=" + context.getBean(Wallet.class).balance() + ";";
                 default -> "balance=" + context.getBean(Ledger.class).balance() + ";";
             };
             return result == null ? "skipped" : result;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | InterruptedException e) {
             return ("threw " + e + ", caused by " + NestedExceptionUtils.getMostSpecificCause(e)).replace('\n', ' ');
         }
     }

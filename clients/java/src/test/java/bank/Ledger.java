@@ -21,6 +21,7 @@ class Ledger {
     public void create() {
         jdbc.execute("SELECT pg_advisory_xact_lock(1)"); // both instances start at once
         jdbc.execute("CREATE TABLE IF NOT EXISTS account AS SELECT 0 AS balance");
+        jdbc.execute("CREATE TABLE IF NOT EXISTS wallet AS SELECT 0 AS balance");
         jdbc.execute("CREATE TABLE IF NOT EXISTS bookings (number integer UNIQUE DEFERRABLE INITIALLY DEFERRED)");
     }
 

@@ -134,7 +134,12 @@ final class Acquisition {
      * @throws PausedException if the key is unavailable because of a pause
      */
     Optional<Lock> acquire() throws InterruptedException {
+        Optional<Lock> kept = regain();
+        if (kept.isPresent()) {
+            return kept;
+        }
         findOwnLocks();
+        KeptLock.releaseBefore(terms.keys().get(0));
         while (true) {
             Hold hold = new Hold(locks, terms, owner, source);
             Claims claims = new Claims(locks, terms);
@@ -161,6 +166,17 @@ final class Acquisition {
                 }
             }
         }
+    }
+
+    /** Returns the lock if this thread's transaction still has it from an identical request. */
+    private Optional<Lock> regain() {
+        Hold hold = new Hold(locks, terms, owner, source);
+        boolean isReturned = !limits.untilStartBy().isZero() && KeptLock.tryReturn(hold);
+        if (!isReturned) {
+            return Optional.empty();
+        }
+        hold.begin(); // if the lock has just been lost, the work learns that as usual
+        return Optional.of(new Lock(hold, hold.grant(terms.keys().get(0))));
     }
 
     private void findOwnLocks() {

@@ -9,9 +9,10 @@ import java.util.function.BiConsumer;
  * @param errored the work has thrown
  * @param gaveUp the key was lost before the work ended
  * @param returned a moment after the work's end, or null if any part of it may still run
+ * @param isInTime the work of a job ended while its lease was running
  * @param cause why the key was lost, or null if it wasn't or the client can't tell
  */
-record Ending(boolean errored, boolean gaveUp, Deadline returned, LossCause cause) {
+record Ending(boolean errored, boolean gaveUp, Deadline returned, boolean isInTime, LossCause cause) {
     /** A release that is this late says when the work ended. */
     private static final long MIN_IDLE_MILLIS = 100;
 
@@ -32,9 +33,12 @@ record Ending(boolean errored, boolean gaveUp, Deadline returned, LossCause caus
         if (idle > 0) {
             add.accept("Ticketing-Idle-Ms", Long.toString(idle));
         }
+        if (idle > 0 && isInTime) {
+            add.accept("Ticketing-In-Time", "true");
+        }
     }
 
-    /** Adds the fields for the entry of a batch, which has none for a loss. */
+    /** Adds the fields for the entry of a batch, which has none for a loss or a job. */
     void addTo(JsonObject entry) {
         if (errored) {
             entry.addProperty("errored", true);

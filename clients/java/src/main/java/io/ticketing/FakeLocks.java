@@ -85,7 +85,9 @@ public final class FakeLocks {
 
     /** Simulates another client that holds the lock until you close the result. It waits if the lock is held. */
     public Lock holdElsewhere(String key) throws InterruptedException {
-        return others.hold(key).handOff();
+        Lock lock = others.hold(key).handOff();
+        lock.hold.isSimulated = true;
+        return lock;
     }
 
     /** Reports whether anybody holds a key. */

@@ -13,7 +13,8 @@ final class Grant {
     /** The same at most for a success, which is sent while it can keep other hosts from repeating the run. */
     private static final Duration MAX_REPORT_TIME = Duration.ofDays(7);
 
-    final Hold hold;
+    /** It changes when the key is kept for a transaction, and when that gets it back. */
+    volatile Hold hold;
     final Claim claim;
     /** The server's answer to the acquire. */
     final Answer answer;
@@ -25,6 +26,7 @@ final class Grant {
     private volatile boolean gaveUp;
     private volatile LossCause lossCause;
     private volatile Deadline returned;
+    private volatile boolean isInTime;
 
     Grant(Hold hold, Claim claim, Answer answer) {
         this.hold = hold;
@@ -56,6 +58,7 @@ final class Grant {
     /** Makes the release say that the work has ended by now. */
     void noteReturned() {
         returned = Deadline.now();
+        isInTime = hold.terms.isJob() && !lease.usable().isZero();
     }
 
     /** Makes the release say that the key was lost before the work ended. The cause may be null. */
@@ -78,7 +81,7 @@ final class Grant {
     /** The outcome may be null. */
     Diagnosis diagnosisOfRelease(Outcome outcome) {
         TraceContext trace = Optional.ofNullable(Tracing.current()).orElse(claim.trace);
-        Ending ending = new Ending(hasThrown && outcome != Outcome.SUCCEEDED, gaveUp, returned, lossCause);
+        Ending ending = new Ending(hasThrown && outcome != Outcome.SUCCEEDED, gaveUp, returned, isInTime, lossCause);
         return new Diagnosis(trace, null, ending);
     }
 

@@ -30,6 +30,8 @@ final class Hold {
     final Terms terms;
     final Owner owner;
     final Source source;
+    /** The hold stands for another program in a test, and so belongs to none of this program's transactions. */
+    volatile boolean isSimulated;
 
     private final List<Grant> grants = new CopyOnWriteArrayList<>();
     private final List<Runnable> lossListeners = new ArrayList<>();
@@ -48,6 +50,8 @@ final class Hold {
     /** The caller has left. That ends the work as a stop does, and the lock stays held until the work has ended. */
     private boolean isLeft;
     private volatile boolean closed;
+    /** The hold has closed without ending its grants, which now belong to another one. */
+    private volatile boolean isPassedOn;
     /** The failure of the work, for the release. It is null without keepOutput. */
     private volatile String output;
 
@@ -60,6 +64,8 @@ final class Hold {
                 reason = "the server has lost its data, or was restored or replaced, and no longer knows this grant";
             } else if (answer.flag("forced")) {
                 reason = "an admin released the lock";
+            } else if (answer.flag("grace_period")) {
+                reason = "the server ended the lock because it began a grace period after a crash";
             }
             return new Loss(key, reason, false, null);
         }
@@ -107,6 +113,24 @@ final class Hold {
         began = Deadline.now();
         maximum = began.plus(terms.maximum());
         locks.keeper.checkWithin(terms.maximum());
+        if (terms.isJob()) {
+            Exit.add(new RunningJob(this));
+        }
+        return true;
+    }
+
+    /** Closes this hold, and moves its grants and its maximum to a new one. Returns false if the work had to end. */
+    synchronized boolean passTo(Hold next) {
+        if (!mayWork()) {
+            return false;
+        }
+        next.grants.addAll(grants);
+        next.began = began;
+        next.maximum = maximum;
+        ALL.add(next);
+        grants.forEach(grant -> grant.hold = next);
+        isPassedOn = true;
+        markClosed();
         return true;
     }
 
@@ -269,14 +293,25 @@ final class Hold {
         if (closed) { // possibly by one of those listeners
             return false;
         }
-        closed = true;
-        ended.countDown();
         if (loss == null) { // otherwise, the keeper still has to report it
             grants.forEach(locks.keeper::remove);
         }
-        ALL.remove(this);
-        notifyListeners();
+        markClosed();
         return true;
+    }
+
+    private void markClosed() {
+        closed = true;
+        ended.countDown();
+        unregister();
+        notifyListeners();
+    }
+
+    private void unregister() {
+        ALL.remove(this);
+        if (terms.isJob()) {
+            Exit.remove(new RunningJob(this));
+        }
     }
 
     /** Releases all keys. The outcome may be null. */
@@ -318,10 +353,13 @@ final class Hold {
         List<TicketingException> failures = new ArrayList<>();
         for (Release release : releases) {
             Answer answer = release.finish(deadline);
+            String key = release.grant.key();
+            if (release.lacksCooldown(answer)) {
+                failures.add(new TicketingException("release", key, "unconfirmed", Release.NO_COOLDOWN));
+            }
             if (answer.is(Answer.OK)) {
                 continue;
             }
-            String key = release.grant.key();
             if (answer.is("not_current")) {
                 failures.add(0, Loss.revoked(key, answer).exception(null));
             } else if (mustRecord) {
@@ -343,7 +381,7 @@ final class Hold {
 
     /** Returns zero if the hold has ended. It needs no monitor, so it may be outdated. */
     Duration untilMaximum() {
-        return closed || loss != null ? Duration.ZERO : maximum.left();
+        return closed && !isPassedOn || loss != null ? Duration.ZERO : maximum.left();
     }
 
     /** Returns the lease that a renewal asks for. It needs no monitor. */
@@ -364,7 +402,7 @@ final class Hold {
     }
 
     synchronized void endRenewals(Grant grant) {
-        ALL.remove(this);
+        unregister();
         isHeld(); // notices why the lease has ended
         lose(new Loss(grant.key(), "its renewals have stopped", false, null));
         notifyListeners();

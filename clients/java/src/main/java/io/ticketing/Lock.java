@@ -176,6 +176,13 @@ public final class Lock implements AutoCloseable {
      * <p>This method can't know how the work ended, so it reports the {@link LockRequest#defaultOutcome}, if there is
      * one. Use {@link #close(Outcome)} to report another.
      *
+     * <p>Inside a transaction of Spring, an exclusive lock that isn't a job stays held until the commit or rollback,
+     * but for one more lease at most. If the transaction repeats the same request, it gets the lock back, unless that
+     * has a minimum or a cooldown. Any other request of this thread releases the lock first, with a warning. If the
+     * library notices a loss before the commit, the commit fails with the code {@code lost}.
+     *
+     * <p>If a job calls {@link System#exit}, a shutdown hook can't close its lock, which then ends with its lease.
+     *
      * @throws TicketingException with the code {@code lost} if the lock was lost, so that another client may have
      *     worked at the same time, or with the code {@code stopped} if an admin has asked the work to stop
      */
@@ -196,7 +203,8 @@ public final class Lock implements AutoCloseable {
      *
      * @throws TicketingException in the same cases as {@link #close()}, and with the code {@code not_recorded} if the
      *     job has a period, a schedule or {@code overdue}, and no server confirmed its success within 30 seconds. The
-     *     library then keeps reporting it in the background, until the period is over or the process ends.
+     *     library then keeps reporting it in the background, until the period is over or the process ends. Unless
+     *     a signal ends the program, its exit waits for that report until the lease is over.
      */
     public void close(Outcome outcome) {
         hold.endWork();
@@ -209,7 +217,7 @@ public final class Lock implements AutoCloseable {
      * This cooldown starts whether or not the work succeeded.
      */
     public void close(Outcome outcome, Duration cooldown) {
-        hold.close(Objects.requireNonNull(outcome), checkCooldown(cooldown));
+        end(Objects.requireNonNull(outcome), checkCooldown(cooldown));
     }
 
     /**
@@ -227,7 +235,18 @@ public final class Lock implements AutoCloseable {
             Transport.LOG.log(Level.WARNING, "release \"{0}\": the lock was closed without an outcome, so the run "
                     + "counts as failed, and another instance may repeat it: leave the close to run", key());
         }
-        hold.close(lacksOutcome ? Outcome.FAILED : outcome, cooldown);
+        end(lacksOutcome ? Outcome.FAILED : outcome, cooldown);
+    }
+
+    /** The outcome may be null. */
+    private void end(Outcome outcome, Duration cooldown) {
+        if (hold.terms.isJob() && hold.owner.isExiting()) { // a shutdown hook calls, and the job's threads still run
+            return;
+        }
+        boolean isKept = KeptLock.tryKeep(hold, outcome, cooldown);
+        if (!isKept) {
+            hold.close(outcome, cooldown);
+        }
     }
 
     /**

@@ -23,6 +23,8 @@ import java.util.function.Consumer;
 public final class LockRequest {
     private static final Duration MIN_LEASE = Duration.ofSeconds(1);
     private static final Duration MAX_LEASE = Duration.ofSeconds(250);
+    /** A shorter cooldown or minimum doesn't cover the time between the hosts' calls. */
+    private static final Duration MIN_GUARD = Duration.ofSeconds(1);
     private static final Duration MAX_OVERDUE = Duration.ofDays(400);
     private static final Duration MAX_WARN_AFTER = Duration.ofDays(365);
     private static final int MAX_ALERT_AFTER = 1000;
@@ -32,6 +34,7 @@ public final class LockRequest {
     private final List<String> keys;
     /** The options that only the server needs. */
     private final JsonObject options = new JsonObject();
+    private final PeriodOptions periods = new PeriodOptions();
     /** Null unless the program has set one. */
     private Duration lease;
     private Duration minimum = Duration.ZERO;
@@ -49,10 +52,6 @@ public final class LockRequest {
     private boolean releasesAtMaximum;
     private boolean runsEveryCall;
     private Outcome defaultOutcome;
-    private Duration oncePer;
-    private ZoneId zone;
-    private Instant scheduledAt;
-    private Instant startedAt;
 
     /**
      * A function that runs while you hold a lock, and returns a result.
@@ -227,7 +226,7 @@ public final class LockRequest {
     public LockRequest oncePer(Duration length) {
         require(Period.isValid(length),
                 "period " + Durations.show(length) + " must be 7 days, or whole seconds that divide a day");
-        oncePer = length;
+        periods.oncePer = length;
         options.addProperty("once_per", Durations.millis(length));
         return job();
     }
@@ -259,7 +258,7 @@ public final class LockRequest {
      * uses the environment variable CRON_TZ if that is set.
      */
     public LockRequest zone(ZoneId id) {
-        zone = Objects.requireNonNull(id);
+        periods.zone = Objects.requireNonNull(id);
         return this;
     }
 
@@ -268,7 +267,7 @@ public final class LockRequest {
      * already over, the request doesn't wait for the lock.
      */
     public LockRequest scheduledAt(Instant time) {
-        scheduledAt = Objects.requireNonNull(time);
+        periods.scheduledAt = Objects.requireNonNull(time);
         return this;
     }
 
@@ -277,7 +276,7 @@ public final class LockRequest {
      * the call, then decides the scheduled time or period that the run counts for.
      */
     public LockRequest startedAt(Instant time) {
-        startedAt = Objects.requireNonNull(time);
+        periods.startedAt = Objects.requireNonNull(time);
         return this;
     }
 
@@ -365,7 +364,7 @@ public final class LockRequest {
     }
 
     private boolean isPeriodic() {
-        return oncePer != null || options.has("schedule");
+        return periods.oncePer != null || options.has("schedule");
     }
 
     /**
@@ -456,8 +455,8 @@ public final class LockRequest {
      * Returns a {@link Runnable} that you can give to a scheduler. Each call runs the task as {@link #run} does.
      *
      * <p>The request must say what keeps other hosts from repeating a run: {@link #schedule}, {@link #oncePer},
-     * {@link #cooldown} or {@link #minimum}. With only the last two, a call doesn't wait for the lock. To run the task
-     * in each call on each host, use {@link #everyCall} instead.
+     * or a {@link #cooldown} or {@link #minimum} of at least a second. With only the last two, a call doesn't wait for
+     * the lock. To run the task in each call on each host, use {@link #everyCall} instead.
      *
      * <p>The runnable never throws, because an exception would end the schedule of a
      * {@link java.util.concurrent.ScheduledExecutorService}. It logs each failure instead, and keeps the thread's
@@ -478,6 +477,10 @@ public final class LockRequest {
         terms(); // checks the options
         require(isPeriodic() || hasRest() || runsEveryCall, "every host would run this job: "
                 + "set schedule, oncePer, cooldown or minimum, or everyCall if you want that");
+        if (!isPeriodic() && !runsEveryCall) {
+            String guard = cooldown.compareTo(minimum) >= 0 ? "cooldown" : "minimum";
+            Durations.check(named(guard), Deadline.max(cooldown, minimum), MIN_GUARD, Terms.MAX_COOLDOWN);
+        }
         Throwable origin = new Throwable("the job was defined here");
         String job = "job \"" + String.join("\", \"", keys) + "\": ";
         return () -> Runner.runForScheduler(job, () -> acquireForScheduler(job, wait, origin), task);
@@ -514,7 +517,7 @@ public final class LockRequest {
 
     private Terms terms() {
         JsonObject fields = options.deepCopy();
-        Period period = choosePeriod(fields);
+        Period period = periods.choose(keys, fields, overdue, locks.cronZone);
         if (period != null) {
             fields.addProperty("skip_paused", true);
         }
@@ -531,7 +534,7 @@ public final class LockRequest {
     }
 
     private Duration leaseOrDefault() {
-        return lease != null ? lease : Terms.defaultLease(options, oncePer);
+        return lease != null ? lease : Terms.defaultLease(options, periods.oncePer);
     }
 
     private Optional<Lock> acquire(Duration wait) throws InterruptedException {
@@ -556,39 +559,12 @@ public final class LockRequest {
                 : Acquisition.Limits.punctual(wait, startBy);
     }
 
-    /** Adds the zone and the start to the fields of a periodic job, and returns its period. Other requests get null. */
-    private Period choosePeriod(JsonObject fields) {
-        boolean hasSchedule = fields.has("schedule");
-        require(hasSchedule || !fields.has("late_after"), "lateAfter needs a schedule");
-        if (!hasSchedule && oncePer == null) {
-            require(zone == null && scheduledAt == null && startedAt == null && !fields.has("again"),
-                    "zone, scheduledAt, startedAt and again need oncePer or a schedule");
-            return null;
-        }
-        require(!hasSchedule || oncePer == null, "oncePer and schedule exclude each other");
-        require(keys.size() == 1, "a period or a schedule needs exactly one key");
-        if (oncePer != null && !overdue.isZero() && overdue.compareTo(oncePer) <= 0) {
-            Transport.LOG.log(Level.WARNING, "job \"{0}\": overdue is not longer than the period, "
-                    + "so the job can be reported although no run is missing", keys.get(0));
-        }
-
-        ZoneId calendar = zone != null ? zone : Period.defaultZone(hasSchedule ? locks.cronZone : null);
-        Instant start = scheduledAt != null ? scheduledAt : Objects.requireNonNullElseGet(startedAt, Instant::now);
-        // Only a schedule tells the two apart.
-        boolean mayBeEarly = hasSchedule && scheduledAt == null;
-        fields.addProperty("zone", Period.nameOf(calendar));
-        fields.addProperty(mayBeEarly ? "started_at" : "scheduled_at", Period.format(start));
-        return new Period(oncePer, start, calendar, fields.has("again"));
-    }
-
     private String named(String option) {
-        return option + " of \"" + String.join("\", \"", keys) + "\"";
+        return Terms.named(keys, option);
     }
 
     private void require(boolean condition, String rule) {
-        if (!condition) {
-            throw new IllegalArgumentException("invalid " + named("options") + ": " + rule);
-        }
+        Terms.require(keys, condition, rule);
     }
 
     @Override

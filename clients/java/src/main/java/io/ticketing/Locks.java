@@ -61,7 +61,13 @@ public final class Locks {
         cronZone = settings.variable("CRON_TZ").orElse(null);
     }
 
-    /** Returns a client that is configured by environment variables, such as TICKETING_CLIENT_FILE or TICKETING_URL. */
+    /**
+     * Returns a client that is configured by environment variables, such as TICKETING_CLIENT_FILE or TICKETING_URL.
+     * Without them, it uses the server on this machine.
+     *
+     * @throws IllegalArgumentException if a setting is invalid, or if no server is named although a client file for
+     *     another server is installed
+     */
     public static Locks fromEnvironment() {
         return builder().build();
     }
@@ -146,6 +152,7 @@ public final class Locks {
         /** The methods that the program has called, and that a client file replaces. */
         private final Set<String> separateCalls = new LinkedHashSet<>();
         private Path clientFile;
+        /** Null unless the program or its environment has named a server. */
         private List<String> urls;
         private Supplier<String> token;
         private boolean isTokenInFile;
@@ -162,7 +169,7 @@ public final class Locks {
         Builder(Map<String, String> environment) {
             this.environment = environment;
             // The default could be another server than the one at which the other programs lock.
-            urls = variable("TICKETING_ADDR").isPresent() ? List.of() : List.of("127.0.0.1:5227");
+            urls = variable("TICKETING_ADDR").isPresent() ? List.of() : null;
             variable("TICKETING_URL").ifPresent(this::urls);
             variable("TICKETING_TOKEN").ifPresent(this::token);
             path("TICKETING_TOKEN_FILE").ifPresent(this::tokenFile);
@@ -316,16 +323,25 @@ public final class Locks {
             return file;
         }
 
-        private List<Endpoint> separateEndpoints() {
+        private List<String> urlsOrDefault() {
+            if (urls == null) {
+                InstalledFiles.checkDefaultUrl(InstalledFiles.SYSTEM_DIRECTORY, environment);
+                return List.of(InstalledFiles.DEFAULT_URL);
+            }
             if (urls.isEmpty()) {
                 throw new IllegalArgumentException("no URL: set TICKETING_URL to the server's HTTP API, such as "
                         + "https://HOST:5227; TICKETING_ADDR is for another protocol");
             }
+            return urls;
+        }
+
+        private List<Endpoint> separateEndpoints() {
+            List<String> chosen = urlsOrDefault();
             if (key != null && certificate == null) {
                 throw new IllegalArgumentException("TICKETING_CLIENT_KEY needs TICKETING_CLIENT_CERT");
             }
             Tls tls = new Tls(sslContext, Pem.of(ca), Pem.of(certificate), Pem.of(key), "");
-            List<Address> addresses = urls.stream().map(url -> Address.parse(url, tls.isSet())).distinct().toList();
+            List<Address> addresses = chosen.stream().map(url -> Address.parse(url, tls.isSet())).distinct().toList();
             addresses.forEach(address -> Access.checkSafe(address, tls.isSet(), token != null));
             Supplier<String> secret = token == null ? () -> null : token;
 

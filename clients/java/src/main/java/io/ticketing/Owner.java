@@ -34,7 +34,7 @@ final class Owner extends Exception {
         if (IN_LISTENER.get()) {
             return false;
         }
-        return isHandedOff ? !mayBeShuttingDown() : thread == Thread.currentThread();
+        return isHandedOff ? !Exit.mayHaveBegun() : thread == Thread.currentThread();
     }
 
     /** Runs a lock's listener. Meanwhile, the thread doesn't count as the worker of any lock. */
@@ -48,14 +48,13 @@ final class Owner extends Exception {
         }
     }
 
-    /** The JVM reveals its shutdown only by refusing to change its hooks. Until then, no running thread is a hook. */
-    private static boolean mayBeShuttingDown() {
-        try {
-            Runtime.getRuntime().removeShutdownHook(Thread.currentThread());
+    /** Reports whether the work has called System.exit, and so will never return. */
+    boolean isExiting() {
+        if (isHandedOff || !Exit.mayHaveBegun()) {
             return false;
-        } catch (IllegalStateException | SecurityException e) {
-            return true;
         }
+        return Arrays.stream(thread.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals("java.lang.Shutdown"));
     }
 
     /** Reports whether a later acquire is part of the same work. */

@@ -6,7 +6,9 @@ import java.time.Duration;
 import java.util.List;
 
 /** The attempts to release one {@link Grant}. The first one can share a {@link Batch} with the hold's other keys. */
-final class Release {
+final class Release implements Exit.Duty {
+    static final String NO_COOLDOWN = "the success was recorded after the lock had ended, so no cooldown has started";
+
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
     final Grant grant;
@@ -91,20 +93,60 @@ final class Release {
 
     /** Releases the key, and goes on in the background after the deadline. "not_current" means that it was lost. */
     Answer finish(Deadline deadline) {
-        Answer result = decision != null ? decision : deliver(attempts, output != null, deadline);
-        if (result.is("not_current")) {
-            return result.isLost() ? result : explainEnd(result);
+        if (isNeededSuccess()) {
+            Exit.add(this);
         }
-        if (attempts.canRetry(result)) {
-            Deadline end = Deadline.after(grant.backgroundTime(outcome, cooldown));
-            releaseLater(() -> keepDelivering(end));
+        boolean goesOn = false;
+        try {
+            Answer result = decision != null ? decision : deliver(attempts, output != null, deadline);
+            if (result.is("not_current")) {
+                return result.isLost() ? result : explainEnd(result);
+            }
+            goesOn = attempts.canRetry(result);
+            if (goesOn) {
+                releaseLater();
+            }
+            return result;
+        } finally {
+            if (!goesOn) {
+                letExit();
+            }
         }
-        return result;
     }
 
-    private void releaseLater(Runnable release) {
-        transport.cancels.add(release, () -> Transport.LOG.log(Level.WARNING,
-                "release \"{0}\": too many releases are waiting; the key is free within a lease", grant.key()));
+    /** Reports whether an answer has recorded the success, but too late for the cooldown that was asked for. */
+    boolean lacksCooldown(Answer answer) {
+        return answer.is(Answer.OK) && answer.flag("late") && !cooldown.isZero();
+    }
+
+    private boolean isNeededSuccess() {
+        return outcome == Outcome.SUCCEEDED && grant.hold.terms.dependsOnSuccess();
+    }
+
+    private void letExit() {
+        if (isNeededSuccess()) {
+            Exit.remove(this);
+        }
+    }
+
+    @Override
+    public void beginExit(boolean isSignalled) {
+        if (delaysExit(isSignalled)) {
+            Exit.warn("job \"" + grant.key() + "\": the exit waits until a server confirms the success, or the lease "
+                    + "ends; a signal ends this wait, but the job may then run again");
+        }
+    }
+
+    @Override
+    public boolean delaysExit(boolean isSignalled) {
+        return !isSignalled && !grant.lease.hasEndedAtServer();
+    }
+
+    private void releaseLater() {
+        Deadline end = Deadline.after(grant.backgroundTime(outcome, cooldown));
+        Runnable whenFull = () -> Transport.LOG.log(Level.WARNING,
+                "release \"{0}\": too many releases are waiting; the key is free within a lease", grant.key());
+        transport.cancels.add(() -> keepDelivering(end), whenFull).whenComplete((result, error) -> letExit());
     }
 
     /** Leaves out the output, because a proxy's filter may be the reason why no answer came. */
@@ -117,6 +159,9 @@ final class Release {
             }
             result = deliver(patient, false, Deadline.earlier(end, Deadline.after(MINUTE)));
         } while (patient.canRetry(result) && !end.passed());
+        if (lacksCooldown(result)) {
+            Transport.LOG.log(Level.WARNING, "release \"{0}\": {1}", grant.key(), NO_COOLDOWN);
+        }
     }
 
     private Answer deliver(Attempts series, boolean hasOutput, Deadline deadline) {

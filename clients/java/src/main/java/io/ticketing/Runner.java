@@ -164,9 +164,7 @@ final class Runner {
         if (wasStopped) {
             throw lock.hold.whyEnded(null);
         }
-        Terms terms = lock.hold.terms;
-        boolean dependsOnSuccess = terms.mustRecord() || !terms.cooldown().isZero();
-        if (cutOff && dependsOnSuccess && !closedByWorker) {
+        if (cutOff && lock.hold.terms.dependsOnSuccess() && !closedByWorker) {
             Thread.interrupted();
             throw new InterruptedException("hold \"" + lock.key() + "\": the run was interrupted, and doesn't count");
         }

@@ -50,6 +50,23 @@ record Terms(List<String> keys, JsonObject options, Duration lease, Duration pac
         return Deadline.min(Deadline.max(share, DEFAULT_LEASE), MAX_JOB_LEASE);
     }
 
+    /** Returns the name of an option for an error. */
+    static String named(List<String> keys, String option) {
+        return option + " of \"" + String.join("\", \"", keys) + "\"";
+    }
+
+    /** Throws if the options of a request break a rule. */
+    static void require(List<String> keys, boolean condition, String rule) {
+        if (!condition) {
+            throw new IllegalArgumentException("invalid " + named(keys, "options") + ": " + rule);
+        }
+    }
+
+    /** Reports whether the record of a success keeps the job from running again, or from being overdue. */
+    boolean dependsOnSuccess() {
+        return mustRecord || !cooldown.isZero();
+    }
+
     /** Reports whether the server records the runs. Their requests can't share a {@link Batch}. */
     boolean isJob() {
         return !LOCK_OPTIONS.containsAll(options.keySet());

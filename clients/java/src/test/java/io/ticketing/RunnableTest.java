@@ -48,6 +48,19 @@ class RunnableTest {
     }
 
     @Test
+    void guardBelowASecondIsRefusedUnlessThereIsAnother() {
+        Duration brief = Duration.ofMillis(60);
+        LockRequest cooling = fake.locks().request(key).cooldown(brief);
+        for (LockRequest job : List.of(cooling, fake.locks().request(key).minimum(brief))) {
+            assertThat(assertThrows(IllegalArgumentException.class, () -> job.asRunnable(Lock::check)))
+                    .hasMessageEndingWith(": 0.06s; use 1s to 7d");
+        }
+        cooling.minimum(Duration.ofSeconds(1)).asRunnable(Lock::check);
+        weekly.cooldown(brief).asRunnable(Lock::check);
+        fake.locks().request(key).minimum(brief).everyCall().asRunnable(Lock::check);
+    }
+
+    @Test
     void interruptStaysSetForTheExecutor() {
         weekly.asRunnable(lock -> Thread.currentThread().interrupt()).run();
         assertThat(Thread.interrupted()).isTrue();
