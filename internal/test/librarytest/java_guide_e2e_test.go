@@ -30,6 +30,7 @@ class Examples {
     static void load(String file) { System.out.println("load " + file); }
     static void bill(Instant tick) { System.out.println("bill"); }
     static void connectTo(String address) { System.out.println("connect " + address); }
+    static boolean dispatchNext() { System.out.println("dispatch"); return false; }
     static boolean following() { return looks++ == 0; }
 
     public static void main(String[] args) throws Exception {
@@ -69,7 +70,8 @@ func testJavaGuide(t *testing.T, target string, plain, secure *testcluster.Node,
 	}
 	importer := slices.Concat(java, []string{"Import"})
 	url := "TICKETING_URL=" + plain.HTTP
-	expect([]string{url}, slices.Concat(java, []string{"Examples"}), "transfer true\n", "load a.csv\n", "bill\n", "connect 10.0.0.7\n", "end\n")
+	expect([]string{url}, slices.Concat(java, []string{"Examples"}),
+		"transfer true\n", "load a.csv\n", "bill\n", "dispatch\n", "connect 10.0.0.7\n", "end\n")
 
 	withTLS := func(host string) []string {
 		return []string{

@@ -42,15 +42,17 @@ final class Holder {
     private final Map<String, String> options = new HashMap<>();
     private final String form;
     private final Optional<Duration> wait;
+    private final boolean isElection;
     private boolean isPaused;
     private String blocker = "";
-    private Throwable ownFailure;
+    private volatile Throwable ownFailure;
 
     Holder(Driver driver, List<String> command) {
         this.driver = driver;
         keys = command.get(1).split(",");
         command.stream().skip(2).map(word -> word.split("=", 2)).forEach(pair -> options.put(pair[0], pair[1]));
         form = options.remove("form");
+        isElection = options.remove("elect") != null;
         wait = Optional.ofNullable(options.remove("wait")).map(Holder::seconds);
     }
 
@@ -101,12 +103,19 @@ final class Holder {
             case "every-call" -> request.everyCall();
             case "cooldown" -> request.cooldown(seconds(value));
             case "minimum" -> request.minimum(seconds(value));
+            case "maximum" -> request.maximum(seconds(value));
             case "stoppable" -> request.stoppable(Boolean.parseBoolean(value));
             default -> throw new IllegalStateException("unknown option " + name);
         }
     }
 
     private String call(LockRequest request) throws Exception {
+        if (isElection) {
+            return request.elect(lock -> {
+                work(lock);
+                return "ok";
+            });
+        }
         switch (form) {
             case "run" -> {
                 boolean ran = wait.isPresent() ? request.tryRun(wait.get(), this::work) : request.run(this::work);
@@ -166,6 +175,10 @@ final class Holder {
                 case "check" -> {
                     lock.check();
                     driver.say("valid");
+                }
+                case "extend" -> {
+                    lock.extend();
+                    driver.say("extended");
                 }
                 case "await" -> await(lock);
                 case "hold" -> new Holder(driver, command).hold();

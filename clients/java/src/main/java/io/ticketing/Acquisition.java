@@ -55,6 +55,14 @@ final class Acquisition {
      */
     record Limits(Duration waitTime, Deadline waitEnd, Deadline retryEnd, Deadline graceEnd, Deadline end,
             Instant startBy) {
+        /** The retry time is null unless the program has set one. */
+        static Limits of(Duration wait, Duration retryTime, Locks locks, Instant startBy) {
+            if (retryTime != null) {
+                return patient(wait, retryTime, startBy);
+            }
+            return wait.isZero() ? patient(wait, locks.retryTimeOrDefault(), startBy) : punctual(wait, startBy);
+        }
+
         /** Returns the limits of a try, or of a call with a retry time. They outlast the longest silence. */
         static Limits patient(Duration wait, Duration retryTime, Instant startBy) {
             Deadline now = Deadline.now();

@@ -27,6 +27,10 @@ final class Durations {
         return check(what, Deadline.min(time, Deadline.FOREVER), Duration.ZERO, Deadline.FOREVER);
     }
 
+    static Duration checkPositive(String what, Duration time) {
+        return check(what, Deadline.min(time, Deadline.FOREVER), Duration.ofMillis(1), Deadline.FOREVER);
+    }
+
     /** Formats a duration for a request, rounded up to milliseconds. */
     static String millis(Duration time) {
         return time.plusNanos(999_999).toMillis() + "ms";

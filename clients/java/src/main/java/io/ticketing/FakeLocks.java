@@ -13,9 +13,9 @@ import java.util.Map;
  * Importer importer = new Importer(fake.locks());
  * }</pre>
  *
- * <p>Waits, slots, notes, minimums, cooldowns, periods and observers all work, using the real clock. Unlike with a real
- * server, leases never expire, waiters get a lock in no particular order, and every schedule counts as due once a
- * minute, whatever its fields say. This class is thread-safe.
+ * <p>Waits, slots, notes, minimums, maximums, cooldowns, periods, elections and observers all work, using the real
+ * clock. Unlike with a real server, leases never expire, waiters get a lock in no particular order, and every schedule
+ * counts as due once a minute, whatever its fields say. This class is thread-safe.
  */
 public final class FakeLocks {
     private static final String OPERATOR = "an operator";

@@ -219,6 +219,7 @@ final class FakeServer implements Endpoint {
         if (!key.holders.isEmpty() && key.pausedFor().isZero()) {
             Entry oldest = Collections.min(key.holders, Comparator.comparingLong(held -> held.request().slots()));
             body.addProperty("holder", oldest.request().text("name"));
+            body.addProperty("holder_note", oldest.request().text("note"));
             body.addProperty("held_ms", Math.max(oldest.since().elapsed().toMillis(), 1));
             body.addProperty("holder_count", key.holders.size());
         }

@@ -222,6 +222,11 @@ final class Hold {
         }
     }
 
+    /** Reports whether a loss or an admin's stop has come before the end of the hold. */
+    synchronized boolean wasCutShort() {
+        return loss != null || stop != null;
+    }
+
     synchronized boolean isTimedOut() {
         return !isHeld() && loss != null && loss.isTimeout();
     }
@@ -268,13 +273,20 @@ final class Hold {
         return !mayWork();
     }
 
-    synchronized boolean extend(Duration time) {
+    boolean extend(Duration time) {
+        return extend(time, true);
+    }
+
+    /** A lease that was cut to the old maximum needs a renewal at once. */
+    synchronized boolean extend(Duration time, boolean renewsNow) {
         if (!isHeld()) {
             return false;
         }
         maximum = Deadline.after(time);
-        grants.forEach(grant -> grant.lease.renewNow());
-        locks.keeper.checkWithin(Duration.ZERO);
+        if (renewsNow) {
+            grants.forEach(grant -> grant.lease.renewNow());
+        }
+        locks.keeper.checkWithin(renewsNow ? Duration.ZERO : time);
         return true;
     }
 
@@ -319,7 +331,7 @@ final class Hold {
         if (!abandon()) {
             return;
         }
-        Loss lost = loss(); // doesn't change after the close
+        Loss lost = loss(); // after the close, only a release can change it
         // Work that was interrupted while it waited for a task or a process leaves that running.
         boolean wasCutOff = outcome == Outcome.INTERRUPTED || outcome == Outcome.TIMED_OUT;
         if (owner.isCaller() && !wasCutOff) {
@@ -335,10 +347,15 @@ final class Hold {
         }
 
         Optional<Stop> request = stop();
-        release(request.isPresent() ? Outcome.INTERRUPTED : outcome, cooldown);
+        Outcome ofWork = request.isPresent() ? Outcome.INTERRUPTED : outcome;
+        release(isHandOver() ? Outcome.SUCCEEDED : ofWork, cooldown);
         if (request.isPresent()) {
             throw request.get().exception(null);
         }
+    }
+
+    private synchronized boolean isHandOver() {
+        return terms.isElection() && (stop != null || isLeft);
     }
 
     private void release(Outcome outcome, Duration cooldown) {
@@ -361,7 +378,8 @@ final class Hold {
                 continue;
             }
             if (answer.is("not_current")) {
-                failures.add(0, Loss.revoked(key, answer).exception(null));
+                loss = Loss.revoked(key, answer);
+                failures.add(0, loss.exception(null));
             } else if (mustRecord) {
                 failures.add(new TicketingException("release", key, "not_recorded",
                         "no server confirmed the success, so the job may run again: " + answer, answer.cause()));

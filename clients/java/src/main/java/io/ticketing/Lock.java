@@ -140,6 +140,16 @@ public final class Lock implements AutoCloseable {
     }
 
     /**
+     * Restarts the {@link LockRequest#maximum}. Call it whenever your work has made progress, so that the lock ends
+     * only if the work hangs.
+     *
+     * @return false if the lock has already ended
+     */
+    public boolean extend() {
+        return hold.extend(hold.terms.maximum(), hold.terms.releasesAtMaximum());
+    }
+
+    /**
      * Resets the {@link LockRequest#maximum}, so that the lock ends after the given time from now.
      *
      * @return false if the lock has already ended

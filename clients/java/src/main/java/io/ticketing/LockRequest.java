@@ -136,10 +136,10 @@ public final class LockRequest {
 
     /**
      * Limits how long you may hold the lock. After this time, it counts as lost and isn't renewed anymore. It becomes
-     * free when the work has ended, or otherwise when its lease runs out.
+     * free when the work has ended, or otherwise when its lease runs out. {@link Lock#extend()} restarts the time.
      */
     public LockRequest maximum(Duration time) {
-        maximum = Durations.checkNotNegative(named("maximum"), time);
+        maximum = Durations.checkPositive(named("maximum"), time);
         return this;
     }
 
@@ -452,6 +452,27 @@ public final class LockRequest {
     }
 
     /**
+     * Waits until this program is the leader, calls the work in a new thread, and returns its result or throws its
+     * exception. If the lock is lost or an admin stops the work, the library interrupts that thread, waits for the
+     * work to end, and becomes a candidate again a second later. The call outlasts outages.
+     *
+     * <p>To shut down, interrupt the calling thread. The call then interrupts the work, waits for it, and hands the
+     * lock over, which counts as a success. An exit of the JVM does the same, but waits for 5 seconds at most.
+     *
+     * @throws TicketingException if retrying can't help, for example because the server denies access to the key
+     * @throws IllegalArgumentException if the request has several keys, or an option that contradicts an election.
+     *     You can set {@link #note}, {@link #lease}, {@link #maximum} and {@link #stoppable}.
+     */
+    public <T, E extends Exception> T elect(Work<T, E> work) throws E, InterruptedException {
+        Objects.requireNonNull(work);
+        boolean hasOthers = !Set.of("note", "job").containsAll(options.keySet()) || hasRest() || releasesAtMaximum;
+        require(keys.size() == 1 && !hasOthers && startBy == null,
+                "an election has one key, and only the options note, lease, maximum and stoppable");
+        Terms terms = terms(true);
+        return new Election<>(() -> acquire(terms, Deadline.FOREVER, onHeld, null).orElseThrow(), work).run();
+    }
+
+    /**
      * Returns a {@link Runnable} that you can give to a scheduler. Each call runs the task as {@link #run} does.
      *
      * <p>The request must say what keeps other hosts from repeating a run: {@link #schedule}, {@link #oncePer},
@@ -474,7 +495,7 @@ public final class LockRequest {
     public Runnable asRunnable(Duration wait, Task<?> task) {
         Objects.requireNonNull(task);
         Durations.checkNotNegative(named("wait"), wait);
-        terms(); // checks the options
+        terms(false); // checks the options
         require(isPeriodic() || hasRest() || runsEveryCall, "every host would run this job: "
                 + "set schedule, oncePer, cooldown or minimum, or everyCall if you want that");
         if (!isPeriodic() && !runsEveryCall) {
@@ -493,7 +514,7 @@ public final class LockRequest {
     /** Returns nothing if the call is skipped, and the log then has the reason. */
     private Optional<Lock> acquireForScheduler(String job, Duration wait, Throwable origin)
             throws InterruptedException {
-        Terms terms = terms();
+        Terms terms = terms(false);
         if (terms.period() != null) {
             terms.period().yieldToNextCall();
         }
@@ -515,7 +536,7 @@ public final class LockRequest {
         }
     }
 
-    private Terms terms() {
+    private Terms terms(boolean isElection) {
         JsonObject fields = options.deepCopy();
         Period period = periods.choose(keys, fields, overdue, locks.cronZone);
         if (period != null) {
@@ -524,11 +545,15 @@ public final class LockRequest {
         if (stoppable) {
             fields.addProperty("stoppable", true);
         }
+        if (isElection) { // the server then counts the job as a service
+            fields.addProperty("job", true);
+            fields.addProperty("warn_after", Durations.millis(MAX_WARN_AFTER));
+        }
 
         boolean mustRecord = period != null || !overdue.isZero();
         Duration pace = lease != null ? lease : Terms.DEFAULT_LEASE; // renewals bring the news of a stop or a loss
         Terms terms = new Terms(keys, fields, leaseOrDefault(), pace, minimum, maximum, releasesAtMaximum, cooldown,
-                period, mustRecord, keepsOutput, defaultOutcome);
+                period, mustRecord, keepsOutput, defaultOutcome, isElection);
         require(!terms.isShared() || cooldown.isZero(), "a cooldown needs an exclusive lock");
         return terms;
     }
@@ -538,25 +563,18 @@ public final class LockRequest {
     }
 
     private Optional<Lock> acquire(Duration wait) throws InterruptedException {
-        return acquire(terms(), wait, onHeld, null);
+        return acquire(terms(false), wait, onHeld, null);
     }
 
     private Optional<Lock> acquire(Terms terms, Duration wait, Consumer<Blocker> whenHeld, Throwable origin)
             throws InterruptedException {
+        Acquisition.Limits limits = Acquisition.Limits.of(wait, retryTime, locks, startBy);
         try {
-            return new Acquisition(locks, terms, limits(wait), onCooldown, whenHeld, origin).acquire();
+            return new Acquisition(locks, terms, limits, onCooldown, whenHeld, origin).acquire();
         } catch (PausedException e) {
             onPause.accept(e.pause());
             throw e;
         }
-    }
-
-    private Acquisition.Limits limits(Duration wait) {
-        if (retryTime != null) {
-            return Acquisition.Limits.patient(wait, retryTime, startBy);
-        }
-        return wait.isZero() ? Acquisition.Limits.patient(wait, locks.retryTimeOrDefault(), startBy)
-                : Acquisition.Limits.punctual(wait, startBy);
     }
 
     private String named(String option) {

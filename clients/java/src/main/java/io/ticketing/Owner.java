@@ -12,7 +12,7 @@ final class Owner extends Exception {
     private static final long serialVersionUID = 1;
     private static final ThreadLocal<Boolean> IN_LISTENER = ThreadLocal.withInitial(() -> false);
 
-    private final transient Thread thread = Thread.currentThread();
+    private transient volatile Thread thread = Thread.currentThread();
     private volatile boolean isScoped;
     private volatile boolean isHandedOff;
 
@@ -20,8 +20,9 @@ final class Owner extends Exception {
         super("the lock was acquired here");
     }
 
-    /** Says that the lock ends before the acquiring call returns, so the stacks need no comparison. */
+    /** Says that this thread does the work and then closes the lock, so the stacks need no comparison. */
     void scope() {
+        thread = Thread.currentThread();
         isScoped = true;
     }
 

@@ -24,7 +24,7 @@ final class Runner {
     private boolean isWorking = true;
     /** The lock ended or was stopped during the work, and the worker was interrupted for that. */
     private volatile boolean wasStopped;
-    /** The returned future, if an interrupt has ended the wait for it and nothing can stop its work. */
+    /** Completes when the lock may be released, if the work behind a returned future can outlast this call. */
     private CompletableFuture<?> outlasting;
 
     private Runner(Lock lock) {
@@ -86,18 +86,30 @@ final class Runner {
             boolean ignoresCancel = future.getClass() == CompletableFuture.class;
             if (ignoresCancel && lock.hold.mayWork()) {
                 outlasting = (CompletableFuture<?>) future;
-            } else {
-                future.cancel(true);
+                throw e;
+            }
+            future.cancel(true);
+            boolean mustOutlastTask = lock.isTimedOut() && !lock.hold.terms.releasesAtMaximum();
+            if (mustOutlastTask) { // a cancelled future doesn't show when its task ends
+                long lease = lock.hold.terms.lease().toMillis();
+                outlasting = new CompletableFuture<>().completeOnTimeout(null, lease, TimeUnit.MILLISECONDS);
             }
             throw e;
         }
     }
 
-    /** Goes on waiting after a stop: a cancelled future is done at once, but its task can still be working. */
+    /**
+     * Goes on waiting after a stop, and always for a leader. A cancelled future is done at once, but its task can still
+     * be working.
+     */
     private void get(Future<?> future) throws ExecutionException, InterruptedException {
         try {
             future.get();
         } catch (InterruptedException e) {
+            if (lock.hold.terms.isElection()) {
+                get(future);
+                return;
+            }
             boolean isComplete = lock.stopRequest().isPresent() && awaitWhileHeld(future);
             if (!isComplete) {
                 throw e;
@@ -175,13 +187,13 @@ final class Runner {
         lock.hold.endWork();
         endWork();
         lock.noteFailure(failure);
-        if (outlasting != null) {
-            closeWhenComplete(outlasting);
-            return;
-        }
         TicketingException end = null;
         try {
-            lock.close(Outcome.of(failure));
+            if (outlasting != null) {
+                closeWhenComplete(outlasting);
+            } else {
+                lock.close(Outcome.of(failure));
+            }
         } catch (TicketingException e) {
             end = e;
         }
@@ -196,8 +208,8 @@ final class Runner {
 
     /** Tells the future's work to end, and leaves the close to another thread. */
     private void closeWhenComplete(CompletableFuture<?> future) {
-        Transport.LOG.log(Level.WARNING,
-                "hold \"{0}\": interrupted; the lock stays held until the returned future is complete", lock.key());
+        String end = lock.isTimedOut() ? "its lease ends" : "the returned future is complete";
+        Transport.LOG.log(Level.WARNING, "hold \"{0}\": interrupted; the lock stays held until {1}", lock.key(), end);
         lock.handOff();
         lock.hold.leave();
         future.whenCompleteAsync((result, error) -> {

@@ -4,7 +4,8 @@ package io.ticketing;
 record RunningJob(Hold hold) implements Exit.Duty {
     @Override
     public void beginExit(boolean isSignalled) {
-        if (!isSignalled || hold.owner.isExiting()) {
+        boolean isExpected = isSignalled || hold.terms.isElection(); // a leader hands over
+        if (!isExpected || hold.owner.isExiting()) {
             Exit.warn("job \"" + hold.terms.keys().get(0) + "\": the program is exiting inside the job. An unfinished "
                     + "run is not a success, so another host may repeat it when its lease has ended: "
                     + "let the job return before you call System.exit");

@@ -18,10 +18,11 @@ import java.util.Set;
  * @param mustRecord whether somebody depends on the record of a success
  * @param keepsOutput whether the release carries the work's exception
  * @param defaultOutcome what a close without an outcome reports, or null
+ * @param isElection whether the work is a leader's, for which a shutdown or an admin's stop is a success
  */
 record Terms(List<String> keys, JsonObject options, Duration lease, Duration pace, Duration minimum, Duration maximum,
         boolean releasesAtMaximum, Duration cooldown, Period period, boolean mustRecord, boolean keepsOutput,
-        Outcome defaultOutcome) {
+        Outcome defaultOutcome, boolean isElection) {
     static final Duration MAX_COOLDOWN = Duration.ofDays(7);
     static final Duration DEFAULT_LEASE = Duration.ofSeconds(15);
 
@@ -39,7 +40,8 @@ record Terms(List<String> keys, JsonObject options, Duration lease, Duration pac
     /** Returns terms with the usual pace, without a release at the maximum, and without a default outcome. */
     Terms(List<String> keys, JsonObject options, Duration lease, Duration minimum, Duration maximum,
             Duration cooldown, Period period, boolean mustRecord, boolean keepsOutput) {
-        this(keys, options, lease, lease, minimum, maximum, false, cooldown, period, mustRecord, keepsOutput, null);
+        this(keys, options, lease, lease, minimum, maximum, false, cooldown, period, mustRecord, keepsOutput, null,
+                false);
     }
 
     /** Returns the lease of a request that names none. The period is null without oncePer. */

@@ -25,6 +25,16 @@ class BlockerTest {
     }
 
     @Test
+    void noteAndReservationAreShown() {
+        String body = "{\"code\": \"held\", \"holder\": \"ci\", \"held_ms\": 5000, \"holder_count\": 1, "
+                + "\"holder_note\": \"run\\n7\", \"reserved_ms\": 7199500}";
+        Blocker blocker = Blocker.of("k", Answer.parse("acquire", 409, body, Deadline.now())).orElseThrow();
+        assertThat(blocker.note()).isEqualTo("run\n7");
+        assertThat(blocker.reservedFor()).hasMillis(7_199_500);
+        assertThat(blocker.toString()).endsWith("for 5s; its reservation ends in 1h59m59s; its note is \"run\\n7\"");
+    }
+
+    @Test
     void textIsSafeToLog() {
         assertThat(new Blocker("k", "", Duration.ofMillis(12), 1))
                 .hasToString("a client without a name has held \"k\" for 0.012s");

@@ -79,6 +79,13 @@ class ExitTest {
         assertThat(awaitExit()).doesNotContain("the exit waits");
     }
 
+    @Test
+    void leaderHandsOverAtASignal() throws Exception {
+        start("leader");
+        terminateAfter("leading");
+        assertThat(awaitExit()).contains("releasing: succeeded").doesNotContain("inside the job");
+    }
+
     static final class Program {
         private static final Duration LONG_LEASE = ofSeconds(250);
         private static final Node NODE = new Node(new FakeServer());
@@ -90,6 +97,7 @@ class ExitTest {
         public static void main(String[] arguments) throws InterruptedException {
             switch (arguments[0]) {
                 case "inside" -> exitInsideJob();
+                case "leader" -> lead();
                 case "confirmed" -> succeed(LONG_LEASE, Program::confirmDuringExit);
                 case "expired" -> succeed(ofSeconds(5), Node::lackLeader);
                 case "silent" -> succeed(LONG_LEASE, Node::lackLeader);
@@ -107,6 +115,17 @@ class ExitTest {
                     System.out.println("releases: " + NODE.got("release").size());
                 }));
                 System.exit(0);
+            });
+        }
+
+        private static void lead() throws InterruptedException {
+            NODE.faults.put("release", request -> {
+                System.out.println("releasing: " + request.entries().get(0).get("outcome").getAsString());
+                return request.pass().call();
+            });
+            REQUEST.elect(lock -> {
+                System.out.println("leading");
+                return lock.awaitEnd(ofDays(1));
             });
         }
 

@@ -116,6 +116,29 @@ class RunTest {
     }
 
     @Test
+    void maximumDoesNotFreeTheKeyUnderAReturnedFuture() {
+        CompletableFuture<Void> work = new CompletableFuture<>();
+        fails("lost", () -> request.call(lock -> {
+            lock.extend(ofMillis(20));
+            return work;
+        }));
+        assertThat(work).isCancelled();
+        assertThat(fake.isHeld("k")).isTrue();
+    }
+
+    @Test
+    void extendRestartsTheMaximumButRevivesNothing() throws Exception {
+        Lock lock = request.maximum(ofHours(1)).hold();
+        lock.extend(ofMillis(10_000));
+        assertThat(lock.extend()).isTrue();
+        assertThat(lock.hold.untilMaximum()).isGreaterThan(ofMillis(10_000));
+        lock.extend(ofMillis(1));
+        assertThat(lock.awaitEnd(Server.TIMEOUT)).isTrue();
+        assertThat(lock.extend()).isFalse();
+        fails("lost", lock::close);
+    }
+
+    @Test
     void interruptKeepsTheLockForAFutureThatIgnoresCancels() throws Exception {
         CompletableFuture<Void> work = new CompletableFuture<>();
         List<Lock> given = new ArrayList<>();

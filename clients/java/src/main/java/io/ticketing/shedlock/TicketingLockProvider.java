@@ -42,6 +42,7 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
     private static final Duration DEFAULT_RETRY_TIME = Duration.ofSeconds(5);
     /** The time for the first requests of a process, however short lockAtLeastFor is. */
     private static final Duration SHORTEST_START_TIME = Duration.ofSeconds(1);
+    private static final Duration SHORTEST_MAXIMUM = Duration.ofMillis(1);
     private static final Duration MAX_MINIMUM = Duration.ofDays(7);
     private static final String GUARD_SUFFIX = "~guard";
 
@@ -245,7 +246,8 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
     }
 
     private LockRequest request(String name, Duration atMost) {
-        return locks.request(key(name)).lease(lease).maximum(atMost).releaseAtMaximum().retryTime(retryTime());
+        Duration maximum = max(atMost, SHORTEST_MAXIMUM); // ShedLock accepts zero
+        return locks.request(key(name)).lease(lease).maximum(maximum).releaseAtMaximum().retryTime(retryTime());
     }
 
     private String key(String name) {
