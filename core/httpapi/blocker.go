@@ -11,6 +11,8 @@ type blockerInfo struct {
 	Holder      string `json:"holder,omitempty"`
 	Held        int64  `json:"held_ms,omitempty"`
 	HolderCount uint64 `json:"holder_count,omitempty"`
+	HolderNote  string `json:"holder_note,omitempty"`
+	Reserved    int64  `json:"reserved_ms,omitempty"`
 }
 
 // withBlocker adds the holders of the key, if the service has named any.
@@ -18,7 +20,10 @@ func (p problem) withBlocker(b wire.Blocker) problem {
 	if b.Count == 0 {
 		return p
 	}
-	p.blockerInfo = blockerInfo{Holder: b.Name, Held: b.HeldFor.Milliseconds(), HolderCount: b.Count}
+	p.blockerInfo = blockerInfo{
+		Holder: b.Name, Held: b.HeldFor.Milliseconds(), HolderCount: b.Count,
+		HolderNote: b.Note, Reserved: b.Reserve.Milliseconds(),
+	}
 	const usualLength = 256 // the message then takes one allocation
 	message := append(make([]byte, 0, usualLength), p.Message...)
 	message = append(message, ": "...)
@@ -31,7 +36,8 @@ var plainNameBytes = alphanumericAnd(" -_/:.@[]")
 
 // isPlainHeld reports whether p is the usual answer to a failed try, which names a holder and has no other field.
 func (p *problem) isPlainHeld() bool {
-	hasOtherFields := *p != problem{Code: codeHeld, Message: p.Message, blockerInfo: p.blockerInfo}
+	plain := blockerInfo{Holder: p.Holder, Held: p.Held, HolderCount: p.HolderCount}
+	hasOtherFields := *p != problem{Code: codeHeld, Message: p.Message, blockerInfo: plain}
 	return !hasOtherFields && plainNameBytes.isWord(p.Holder)
 }
 

@@ -45,6 +45,7 @@ type call struct {
 	Loss       wire.Loss     // the header Ticketing-Loss
 	LossTime   time.Duration // the header Ticketing-Loss-Ms
 	Idle       time.Duration // the header Ticketing-Idle-Ms
+	InTime     bool          // the header Ticketing-In-Time
 }
 
 // task is a call while a node works on it. A connection reuses its memory after the reply.
@@ -163,7 +164,7 @@ func (s *Server) prepare(c *call, r *request) {
 	r.Source, r.Errored = c.Source, c.Errored
 	r.GaveUp, r.Loss, r.LossTime = c.GaveUp, c.Loss, c.LossTime
 	if c.Idle > 0 {
-		r.Idle = c.Idle + c.Delay
+		r.Idle, r.InTime = c.Idle+c.Delay, c.InTime
 	}
 	if r.Trace != (wire.Trace{}) {
 		r.TraceState = c.TraceState

@@ -90,7 +90,7 @@ func (t *task) receive(in *incoming) bool {
 		t.Source = sourceOf(in.get(sourceLocation))
 	}
 	if in.has(idleMillis) {
-		t.Idle = durationOf(in.get(idleMillis))
+		t.Idle, t.InTime = durationOf(in.get(idleMillis)), in.get(inTime) == "true"
 	}
 	if in.has(lossReason) {
 		t.Loss, t.LossTime = lossOf(in.get(lossReason)), durationOf(in.get(lossMillis))

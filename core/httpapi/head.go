@@ -21,6 +21,7 @@ const (
 	lossReason
 	lossMillis
 	idleMillis
+	inTime
 	headerCount
 )
 
@@ -29,7 +30,7 @@ var headerNames = [headerCount]string{
 	origin: "Origin", fetchSite: "Sec-Fetch-Site", clusterRequired: "Ticketing-Cluster", followed: identityHeader,
 	keepAlive: "Ticketing-Keep-Alive", sourceLocation: "Ticketing-Source", errored: "Ticketing-Errored",
 	gaveUp: "Ticketing-Gave-Up", lossReason: "Ticketing-Loss", lossMillis: "Ticketing-Loss-Ms",
-	idleMillis: "Ticketing-Idle-Ms",
+	idleMillis: "Ticketing-Idle-Ms", inTime: "Ticketing-In-Time",
 }
 
 // head is all that the handler knows of a request's first line and headers, whichever parser has read them.

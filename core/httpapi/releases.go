@@ -98,13 +98,15 @@ func (s *Server) notCurrent(r *request, code string) any {
 		p = tokenLost
 	case wire.CodeForced:
 		p = tokenForced
+	case wire.CodeGracePeriod:
+		p = tokenVoided
 	}
 	if id == (releaseID{}) {
 		return p
 	}
 	slot := s.releases.recall(id)
 	if slot.released == id {
-		return release{true}
+		return release{Released: true}
 	}
 
 	known := min(s.leadingFor(), time.Since(s.releases.start)-slot.changed)

@@ -92,6 +92,7 @@ type problem struct {
 	Known    *int64       `json:"known_ms,omitempty"`
 	Lost     bool         `json:"lost,omitempty"`
 	Forced   bool         `json:"forced,omitempty"`
+	Grace    bool         `json:"grace_period,omitempty"`
 	Success  *lastSuccess `json:"success,omitempty"`
 	blockerInfo
 	jobInfo
@@ -149,6 +150,8 @@ var (
 	tokenForced     = problem{Code: codeNotCurrent, Forced: true, Message: "an admin released the lock"}
 	tokenLost       = problem{Code: codeNotCurrent, Lost: true, Message: "the server has lost its data, or this token has a typo " +
 		"or is from another server: somebody else may hold the lock, so stop the work"}
+	tokenVoided = problem{Code: codeNotCurrent, Grace: true, Message: "the server ended the lock, because it began " +
+		"a grace period after a crash: stop the work, and acquire the lock again"}
 )
 
 // abandoned is the reply for a caller that has left.
@@ -190,7 +193,7 @@ func refusalOf(err error) reply {
 func success(body any) reply {
 	switch body := body.(type) {
 	case release:
-		if body.Released {
+		if body == (release{Released: true}) {
 			return released
 		}
 	case grant:
@@ -206,7 +209,7 @@ func success(body any) reply {
 }
 
 // released is half of all replies, so it is encoded once.
-var released = reply{Status: http.StatusOK, Code: codeOK, Body: encode(release{true})}
+var released = reply{Status: http.StatusOK, Code: codeOK, Body: encode(release{Released: true})}
 
 func encode(body any) []byte {
 	b, _ := json.Marshal(body) // the types of this package can't fail
@@ -257,12 +260,14 @@ func (r *renewal) encodePlain() []byte {
 
 type release struct {
 	Released bool `json:"released"`
+	Late     bool `json:"late,omitempty"` // the lease had expired, and only the run's result was recorded
 }
 
 type holders struct {
-	Version uint64   `json:"version,string"`
-	Count   uint64   `json:"count"`
-	Holders []holder `json:"holders"`
+	Version  uint64   `json:"version,string"`
+	Count    uint64   `json:"count"`
+	Holders  []holder `json:"holders"`
+	Reserved int64    `json:"reserved_ms,omitempty"`
 }
 
 type holder struct {
@@ -281,16 +286,16 @@ func (s *Server) bodyOf(r *request, a *service.Answer, delay, took time.Duration
 		job, stop := jobInfoOf(r, a.Ext), stopInfoOf(a.Ext)
 		return grant{r.key, a.Token, valid.Milliseconds(), r.Slots <= 1, s.Durable, job, stop}
 	case service.Renewed:
-		return renewal{r.Lease.Milliseconds(), stopInfoOf(a.Ext)}
+		return renewal{cmp.Or(a.Ext.Reserve, r.Lease).Milliseconds(), stopInfoOf(a.Ext)}
 	case service.Released:
-		return release{true}
+		return release{Released: true, Late: a.Ext.Code == wire.CodeLate}
 	case service.NotCurrent:
 		if r.op == wire.OpCancel {
-			return release{false}
+			return release{}
 		}
 		return s.notCurrent(r, a.Ext.Code)
 	case service.Observed:
-		h := holders{a.Ext.Version, a.Ext.Count, []holder{}}
+		h := holders{a.Ext.Version, a.Ext.Count, []holder{}, a.Ext.Reserve.Milliseconds()}
 		for _, one := range a.Ext.Holders.List() {
 			h.Holders = append(h.Holders, holder(one))
 		}

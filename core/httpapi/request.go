@@ -34,7 +34,7 @@ var operations = map[string]*operation{
 	"acquire": {"acquire", wire.OpAcquire, []string{"key"}, strings.Fields(
 		"lease wait claim poll stamp waited name slots shared note minimum job overdue once_per zone scheduled_at clock holding " +
 			"schedule late_after again started_at stoppable skip_paused warn_after alert_after")},
-	"renew":   {"renew", wire.OpRenew, []string{"key", "token"}, []string{"lease", "name"}},
+	"renew":   {"renew", wire.OpRenew, []string{"key", "token"}, []string{"lease", "for", "name"}},
 	"release": {"release", wire.OpRelease, []string{"key", "token"}, []string{"cooldown", "outcome", "exit", "output", "name"}},
 	"cancel":  {"cancel", wire.OpCancel, []string{"key", "claim"}, []string{"name"}},
 	"holders": {"holders", wire.OpObserve, []string{"key"}, []string{"version", "wait"}},
@@ -130,7 +130,10 @@ func (o *operation) complete(object value, d *draft, arrived time.Time) error {
 	if err := o.decode(object, d); err != nil {
 		return err
 	}
-	if o.op == wire.OpAcquire || o.op == wire.OpRenew {
+	if d.Lease != 0 && d.Reserve != 0 {
+		return errors.New("lease and for exclude each other: use one of them")
+	}
+	if o.op == wire.OpAcquire || o.op == wire.OpRenew && d.Reserve == 0 {
 		d.Lease = cmp.Or(d.Lease, defaultLease)
 	}
 	if o.op == wire.OpAcquire {
@@ -208,6 +211,8 @@ func (d *draft) set(name string, v value) (err error) {
 		d.Version, err = v.decimal(0)
 	case "lease":
 		d.Lease, err = v.duration(time.Millisecond, wire.MaxLease*time.Second)
+	case "for":
+		d.Reserve, err = v.duration(time.Millisecond, wire.MaxReserve)
 	case "wait":
 		d.Wait, err = v.duration(0, wire.MaxLongWait)
 	case "poll":

@@ -32,6 +32,7 @@ type terms struct {
 	attempt   uint32 // the last one that received the grant
 	phase     phase
 	stoppable bool
+	reserved  bool          // see reserve.go
 	minimum   time.Duration // machine time until which the key is unavailable anyway; 0 for none
 	wallEnd   time.Duration // Unix time at which the minimum or the cooldown ends
 	share     *Share        // nil if it is zero
@@ -87,6 +88,8 @@ func (m *Machine) revoke(c *Command, out *Outcome) Result {
 	var report Report // none for a grant that was cancelled or undelivered
 	if c.Attempt == 0 && c.Claim == (Claim{}) {
 		report.Ending = Revoked
+	} else if g.reserved() { // its token has arrived, whatever became of a later copy of its acquire
+		return Result{Status: NotCurrent}
 	}
 	r := m.result(g, Released)
 	r.Job = m.endRun(g, report, 0)

@@ -116,8 +116,13 @@ const (
 	KindLeave Kind = 37
 	// KindDescribe replaces the Description of a record.
 	KindDescribe Kind = 38
+	// KindReserve is KindRenew that makes the grant a reservation. Its Lease doesn't become that of the grant.
+	KindReserve Kind = 39
+	// KindFinishInTime is KindFinish or KindInterrupt for work that ended within its lease. If the lease has expired
+	// since, it still records the report, unless a later run has begun.
+	KindFinishInTime Kind = 40
 
-	lastKind = KindDescribe
+	lastKind = KindFinishInTime
 )
 
 // Grants reports whether a command of this kind can take a token.
@@ -135,7 +140,7 @@ type Command struct {
 	Key    string
 	Token  uint64        // KindRelease, KindRenew: the token of the grant; KindClock
 	Owner  uint64        // KindGrant: chosen by the client, stored with the grant
-	Lease  time.Duration // KindGrant, KindRenew: counts from the time of the entry
+	Lease  time.Duration // KindGrant, KindRenew, KindReserve: counts from the time of the entry
 	Holder Holder        // KindGrant
 	Member *Member       // KindMember
 	Level  uint32        // KindLevel
@@ -157,6 +162,7 @@ type Command struct {
 	Description *Description // KindDescribe
 
 	// The kinds of WatchLevel also have Wall and Options. The first two have Holder, and KindWatch has Lease and Report.
+	// KindFinishInTime has a Notice with only Ago.
 	Notice      *Notice      // KindNotice, KindWatch, KindReport; KindGiveUp has only Watch and Ran, and a Report
 	Declaration *Declaration // KindDeclare, KindWithdraw, KindLeave
 }
@@ -226,7 +232,7 @@ const (
 	// NotCurrent: the key has no current grant with this token, or the job to resume is not paused.
 	NotCurrent
 	// InGracePeriod: the grace period after a restore or a recovery is not over (Machine.Recover).
-	// Releases still work.
+	// Releases still work, but no reservation is made or renewed.
 	InGracePeriod
 	// Done: the command for a member, the level, a restore, a recovery, a life, the clock or a job's record was applied.
 	Done
@@ -234,7 +240,7 @@ const (
 	// MaxMembers members. Or the backup is invalid, too large or above the level, or a lock was
 	// granted before the restore. Or a grant that is not exclusive was released with a cooldown.
 	// Or the grant to stop is not stoppable, or the job to forget is paused. Or the record may have
-	// counted and displaced a Resent result.
+	// counted and displaced a Resent result. Or the grant to reserve is not exclusive, or is the run of a job.
 	Refused
 	// Reclaimed: the claim already had the grant. It was renewed, and belongs to this attempt now.
 	Reclaimed
@@ -254,14 +260,17 @@ const (
 	// NoRecord: the key to pause or to resume has no job record, or that of a report was removed since its run
 	// began. Nothing has changed.
 	NoRecord
+	// RecordedLate: the grant had expired, and the report has replaced the loss of its run. Nothing else has changed.
+	RecordedLate
 )
 
 // Result is the outcome of one command with its details.
 type Result struct {
-	Status Status
-	Job    bool   // Granted, Released: the grant is the run of a job; KindWatch: the run has ended with this command
-	Slots  uint32 // of the grant that was released or renewed
-	Token  uint64 // Granted, Reclaimed, what KindRevoke has ended, and the number of a watched run
+	Status   Status
+	Reserved bool   // Renewed, Reclaimed, Released: the grant is a reservation
+	Job      bool   // Granted, Released: the grant is the run of a job; KindWatch: the run has ended with this command
+	Slots    uint32 // of the grant that was released or renewed
+	Token    uint64 // Granted, Reclaimed, what KindRevoke has ended, and the number of a watched run
 
 	// The grant that was released or renewed.
 	Owner    uint64
@@ -301,7 +310,7 @@ type Outcome struct {
 	Dropped []string
 }
 
-// RunEnd is the end of a run. A watched run that the table has given up ends again if its result arrives after all.
+// RunEnd is the end of a run. A run that the table has given up ends again if its result arrives after all.
 type RunEnd struct {
 	Key string
 	Run Run
@@ -327,6 +336,7 @@ type Grant struct {
 	Renewals uint64        // how often the grant was renewed
 
 	Claim     Claim
+	Reserved  bool          // it is a reservation, so its Deadline can be days away, whatever its Lease is
 	Stoppable bool          // its holder acts on a Stop
 	Job       bool          // only in Outcome.Ended: it was the run of a job
 	Stop      *Stop         // nil unless an operator has asked it to stop; it must not be changed

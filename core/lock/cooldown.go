@@ -43,7 +43,7 @@ func (m *Machine) end(g *grant, how phase, cooldown, wall time.Duration) time.Du
 	if left <= 0 {
 		return 0
 	}
-	t.phase, t.minimum, t.stoppable, t.stop = how, 0, false, nil
+	t.phase, t.minimum, t.stoppable, t.stop, t.reserved = how, 0, false, nil, false
 	if cooldown > 0 {
 		t.wallEnd = max(t.wallEnd, wall+cooldown)
 	}

@@ -82,6 +82,11 @@ import (
 //	report   as watch, then ago (8), resent (1)
 //	give up  key, ID (8), ran (8), ending (1), code (4)
 //	remove   key, wall (8)
+//
+// Format 12 adds:
+//
+//	reserve         as renew
+//	finish in time  as finish, then ago (8)
 func (e *Entry) version() byte {
 	level := uint32(firstLevel)
 	for i := range e.Commands {
@@ -173,11 +178,13 @@ func appendCommand(dst []byte, c *Command) []byte {
 		if c.Report.Ending >= Succeeded && c.Report.Ending <= CutShort {
 			return appendReport(dst, c.Report)
 		}
+	case KindFinishInTime:
+		return appendInTime(dst, c)
 	case KindOverdue, KindLoss:
 		return appendWall(dst, c.Wall)
 	case KindRelease:
 		return appendUint64(appendKey(dst, c.Key), c.Token)
-	case KindRenew:
+	case KindRenew, KindReserve:
 		return appendLease(appendUint64(appendKey(dst, c.Key), c.Token), c.Lease)
 	case KindMember:
 		return appendMember(dst, c.Member)
@@ -300,11 +307,13 @@ func (d *decoder) command(c *Command) error {
 		if c.Kind == KindFinish {
 			c.Report = d.report(Succeeded, CutShort)
 		}
+	case KindFinishInTime:
+		d.inTime(c)
 	case KindOverdue, KindLoss:
 		c.Wall = d.time(maxTime)
 	case KindRelease:
 		c.Key, c.Token = d.key(), d.uint64()
-	case KindRenew:
+	case KindRenew, KindReserve:
 		c.Key, c.Token, c.Lease = d.key(), d.uint64(), d.time(maxLease)
 	case KindMember:
 		m := d.member()

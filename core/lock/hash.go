@@ -23,6 +23,9 @@ func (h *hasher) of(g *grant) uint64 {
 		if g.terms.stoppable {
 			h.buf = appendStopTerms(h.buf, g.terms)
 		}
+		if g.terms.reserved {
+			h.buf = appendBool(h.buf, true)
+		}
 	}
 	return xxhash.Sum64(h.buf)
 }
@@ -35,7 +38,10 @@ func (h *hasher) ofJob(j *Job) uint64 {
 
 	// A record that a level has not changed keeps its hash, so raising the level needs no new sum.
 	used := len(h.buf)
-	for _, appendLevel := range [...]func([]byte, *Job) []byte{appendJobTicks, appendJobPause, appendJobWatch, appendJobFleet} {
+	levels := [...]func([]byte, *Job) []byte{
+		appendJobTicks, appendJobPause, appendJobWatch, appendJobFleet, appendJobLate,
+	}
+	for _, appendLevel := range levels {
 		start := len(h.buf)
 		h.buf = appendLevel(h.buf, j)
 		if len(bytes.TrimLeft(h.buf[start:], "\x00")) > 0 {

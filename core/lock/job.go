@@ -124,6 +124,14 @@ type Run struct {
 	// These are zero below WatchLevel.
 	Watch   uint64 // the ID of a watched run; 0 for one with the lock
 	Yielded bool   // only if Missed: its client didn't wait for the job's current run, so it is skipped on purpose
+
+	// Late is false below ReserveLevel. It means that the run had the lock, and that its report has replaced its loss.
+	Late bool
+}
+
+// is reports whether two entries of a record are the same run.
+func (r *Run) is(other *Run) bool {
+	return r.Watch == other.Watch && (r.Watch != 0 || r.Token == other.Token)
 }
 
 // samePeriod reports whether two runs belong to the same period. Two schedules can share a tick, but not its end.

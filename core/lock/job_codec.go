@@ -7,7 +7,7 @@ const (
 	maxRunRecord  = 1 + 4 + 8 + 2 + MaxHolderName + 3*8 + 3*8 + 2
 	maxPlanRecord = 6*8 + 2 + MaxPlanText + 2 + MaxZone + 2 + MaxHolderName + 1
 	maxJobRecord  = 1 + MaxKey + 2 + MaxZone + 7*8 + 4 + MaxOutages*16 + (4+MaxRuns)*maxRunRecord + (1+MaxReplaced)*maxPlanRecord +
-		maxJobPauseRecord + maxJobWatchRecord + maxJobFleetRecord
+		maxJobPauseRecord + maxJobWatchRecord + maxJobFleetRecord + maxJobLateRecord
 )
 
 func appendSchedule(b []byte, s *Schedule) []byte {
@@ -81,6 +81,9 @@ func (d *decoder) job(level uint32) *Job {
 	}
 	if level >= FleetLevel {
 		d.jobFleet(j)
+	}
+	if level >= ReserveLevel {
+		d.jobLate(j)
 	}
 	return j
 }

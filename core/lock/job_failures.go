@@ -39,10 +39,11 @@ func (j *Job) hasFailureIn(run *Run) bool {
 	return slices.ContainsFunc(j.Runs, func(r Run) bool { return r.Ending.failure() && r.PeriodEnd != 0 && r.PeriodEnd == run.PeriodEnd })
 }
 
-// uncountFailure undoes countFailures for a watched run that was given up too early, and is no longer in the record.
+// uncountFailure undoes countFailures for a run that was given up too early, and is no longer in the record.
 func (j *Job) uncountFailure(run *Run) {
 	wasCounted := j.FailedPeriods > 0 && !j.LastSuccess.cures(run) && !j.hasFailureIn(run)
-	if !wasCounted {
+	madeUp := run.Watch == 0 && run.PeriodEnd != j.lastFailed.end // a run with the lock is the latest one
+	if !wasCounted || madeUp {
 		return
 	}
 	j.FailedPeriods--

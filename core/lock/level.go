@@ -3,7 +3,7 @@ package lock
 // Level is the newest feature level that this version of the program supports. The replicated
 // level says which versions can still read the log. A leader proposes no command above it, except
 // to restore or recover.
-const Level = 11
+const Level = 12
 
 // BaseLevel is the lowest feature level at which a server grants locks. Older data rises to it by itself, because each
 // version that it may roll back to can read it. Only an admin raises the level any further.
@@ -36,10 +36,14 @@ const (
 	// CorrectionLevel adds no command. From it on, a restored state accepts another restore until it grants a lock,
 	// and Job.Longest learns from watched runs of up to minWatchedPeriod, however short their period is.
 	CorrectionLevel = 11
+	// ReserveLevel adds KindReserve and KindFinishInTime.
+	ReserveLevel = 12
 )
 
 // features says for operators what each level above BaseLevel adds.
-var features = [Level + 1]string{}
+var features = [Level + 1]string{
+	ReserveLevel: "reservations, and recording a job's success that arrives after its lease",
+}
 
 // Features describes what the levels above from add, up to and including to.
 func Features(from, to uint32) []string {
@@ -71,6 +75,8 @@ func (k Kind) Level() uint32 {
 		return IdentityLevel
 	case k < KindLoss:
 		return WatchLevel
+	case k < KindReserve:
+		return LossLevel
 	}
-	return LossLevel
+	return ReserveLevel
 }

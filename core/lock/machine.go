@@ -179,6 +179,10 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 		return m.release(c)
 	case KindRenew:
 		return m.renew(c)
+	case KindReserve:
+		return m.reserve(c)
+	case KindFinishInTime:
+		return m.finishInTime(c, out)
 	case KindRevoke:
 		return m.revoke(c, out)
 	case KindOverdue:
@@ -292,7 +296,8 @@ func (m *Machine) release(c *Command) Result {
 
 // repeated reports whether the report or the cooldown of a release is already in effect.
 func (m *Machine) repeated(c *Command) bool {
-	if run, known := m.Job(c.Key).EndedRun(c.Token); known && (c.Kind == KindFinish || c.Kind == KindInterrupt) {
+	reports := c.Kind == KindFinish || c.Kind == KindInterrupt || c.Kind == KindFinishInTime
+	if run, known := m.Job(c.Key).EndedRun(c.Token); known && reports {
 		return run.Report == c.Report
 	}
 	g := m.grants[c.Key]
@@ -301,6 +306,9 @@ func (m *Machine) repeated(c *Command) bool {
 
 func (m *Machine) renew(c *Command) Result {
 	old := m.current(c.Key, c.Token)
+	if m.clock.graceEnd != 0 && old != nil && old.reserved() {
+		return Result{Status: InGracePeriod}
+	}
 	if old == nil || old.DueAt() <= m.clock.doubtEnd {
 		return m.notCurrent(c)
 	}
@@ -342,7 +350,7 @@ func (m *Machine) current(key string, token uint64) *grant {
 func (m *Machine) result(g *grant, s Status) Result {
 	return Result{
 		Status: s, Slots: g.share().Slots, Owner: g.owner, Holder: g.holder, Held: m.clock.now - g.since, Renewals: g.renewals,
-		Stop: g.stop(),
+		Stop: g.stop(), Reserved: g.reserved(),
 	}
 }
 
@@ -383,5 +391,6 @@ func (g *grant) export() Grant {
 		Key: g.key, Token: g.token(), Owner: g.owner, Holder: g.holder,
 		Since: g.since, Deadline: g.DueAt(), Lease: g.lease, Renewals: g.renewals,
 		Claim: t.claim, Cooling: g.cooling(), WallEnd: t.wallEnd, Share: g.share(), Stoppable: t.stoppable, Stop: t.stop,
+		Reserved: t.reserved,
 	}
 }

@@ -22,7 +22,7 @@ type Notice struct {
 	Watch  uint64        // KindWatch: the ID that the client has chosen for the run; never 0
 	Ran    time.Duration // KindWatch: since the start of the run, or with a Report, its duration
 
-	Ago    time.Duration // KindReport: since the end of the run
+	Ago    time.Duration // KindReport, KindFinishInTime: since the end of the run
 	Resent bool          // KindReport: an earlier copy of this result may have been applied
 }
 

@@ -228,6 +228,9 @@ func (r *snapshotReader) grants(m *Machine, count int) error {
 			if m.level >= PauseLevel && g.terms != nil {
 				d.stopTerms(g.terms)
 			}
+			if m.level >= ReserveLevel && g.terms != nil {
+				g.terms.reserved = d.bool()
+			}
 			if d.bad || token <= last || !m.validGrant(&g, deadline, token) {
 				d.fail()
 				return
@@ -264,6 +267,9 @@ func (r *snapshotReader) jobs(m *Machine, count uint32) error {
 func (m *Machine) validGrant(g *grant, deadline time.Duration, token uint64) bool {
 	first, t := m.grants[g.key], g.allTerms()
 	if !m.fits(first, g.share().Slots) || m.find(first, 0, t.claim) != nil || g.shared() && (g.cooling() || t.minimum != 0) {
+		return false
+	}
+	if t.reserved && (g.shared() || g.cooling() || g.renewals == 0) {
 		return false
 	}
 	if token == 0 || token > m.tokens.last || !m.tokens.granted {

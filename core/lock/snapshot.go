@@ -53,6 +53,8 @@ import (
 // the lease (8) of each watched run. The number of removals (2) follows the jobs, and then each of them: key, at (8).
 //
 // From format 11 on, just restored (1) follows the time of a reported loss.
+//
+// From format 12 on, terms continue with reserved (1). Each job continues, for the same runs as above: late (1).
 const snapshotMagic = "ticketing snapshot"
 
 const (
@@ -126,6 +128,9 @@ func (s *Snapshot) encode(w *snapshotWriter) {
 		if s.level >= PauseLevel && g.terms != nil {
 			w.buf = appendStopTerms(w.buf, g.terms)
 		}
+		if s.level >= ReserveLevel && g.terms != nil {
+			w.buf = appendBool(w.buf, g.terms.reserved)
+		}
 		w.flushChunk()
 	}
 	slices.SortFunc(s.jobs, byLastChange)
@@ -142,6 +147,9 @@ func (s *Snapshot) encode(w *snapshotWriter) {
 		}
 		if s.level >= FleetLevel {
 			w.buf = appendJobFleet(w.buf, row.job)
+		}
+		if s.level >= ReserveLevel {
+			w.buf = appendJobLate(w.buf, row.job)
 		}
 		w.flushChunk()
 	}

@@ -17,7 +17,7 @@ func (m *Machine) Current(key string) (Grant, bool) {
 	}
 	if g != nil && m.expired(g) && g.allTerms().minimum > m.clock.now { // no entry has removed it yet
 		rest := g.export()
-		rest.Cooling, rest.Deadline = true, g.terms.minimum
+		rest.Cooling, rest.Deadline, rest.Reserved = true, g.terms.minimum, false
 		return rest, true
 	}
 	if g == nil || m.expired(g) {

@@ -129,15 +129,15 @@ func (m *Machine) inProgress(run Run, c *Command) WatchedRun {
 	return WatchedRun{Run: run, Ran: c.Notice.Ran, Deadline: m.clock.now + c.Lease, Epoch: m.clock.epoch}
 }
 
-// takeOut removes a watched run from the record. If the table had given it up, that no longer counts as a failure.
+// takeOut removes a run from the record. If the table had given it up, that no longer counts as a failure.
 func (j *Job) takeOut(run Run) {
 	j.Watched = slices.DeleteFunc(slices.Clone(j.Watched), func(w WatchedRun) bool { return w.Watch == run.Watch })
 	if run.Ending == 0 {
 		return
 	}
 
-	j.Runs = slices.DeleteFunc(slices.Clone(j.Runs), func(r Run) bool { return r.Watch == run.Watch })
-	if j.LastFailure.Watch == run.Watch {
+	j.Runs = slices.DeleteFunc(slices.Clone(j.Runs), func(r Run) bool { return r.is(&run) })
+	if j.LastFailure.is(&run) {
 		j.LastFailure = j.lastRun(Ending.failure)
 	}
 	if run.Ending == Lost {

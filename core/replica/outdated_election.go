@@ -76,7 +76,10 @@ func (r *Replica) longestLease() time.Duration {
 	}
 	r.view(func(m *lock.Machine) { // a backup or a snapshot may have brought longer ones
 		for _, g := range m.Grants() {
-			if !g.Cooling {
+			switch {
+			case g.Reserved:
+				longest = max(longest, g.Lease)
+			case !g.Cooling:
 				longest = max(longest, g.Lease, g.Deadline-m.Now())
 			}
 		}

@@ -153,9 +153,12 @@ func (l *longestLease) raise(lease time.Duration) {
 	}
 }
 
-// observe notes the leases that an entry has granted or renewed.
+// observe notes the leases that an entry has granted or renewed. A reservation never lengthens a grace period.
 func (l *longestLease) observe(e *lock.Entry, out *lock.Outcome) {
 	for i := range out.Results {
+		if e.Commands[i].Kind == lock.KindReserve {
+			continue
+		}
 		switch out.Results[i].Status {
 		case lock.Granted, lock.Reclaimed, lock.Renewed:
 			l.raise(e.Commands[i].Lease)

@@ -15,5 +15,8 @@ func (s *Service) blocker(w *waiter, g *lock.Grant) wire.Blocker {
 		return wire.Blocker{}
 	}
 	age := (s.clock.now - g.Since).Truncate(time.Millisecond)
-	return wire.Blocker{Name: g.Holder.Name, HeldFor: max(age, time.Millisecond), Count: uint64(max(g.Holders, 1))}
+	return wire.Blocker{
+		Name: g.Holder.Name, HeldFor: max(age, time.Millisecond), Count: uint64(max(g.Holders, 1)),
+		Note: g.Note, Reserve: reservedFor(g, s.clock.now),
+	}
 }

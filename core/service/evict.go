@@ -10,7 +10,8 @@ import (
 // Eviction is the state of an admin's release that waits for the holder.
 type Eviction struct {
 	Left time.Duration // until the lease ends
-	// Over is closed when the grant has ended, or this node has stopped serving. Evict then says which.
+	// Over is closed when the grant has ended or become a reservation, or this node has stopped serving.
+	// Evict then says which.
 	Over <-chan struct{}
 }
 
@@ -81,11 +82,11 @@ func (all *evictions) removeAll() {
 	}
 }
 
-// removeEnded is for the grants that a lost entry may have ended.
+// removeEnded is for the grants that a lost entry may have ended or reserved.
 func (all *evictions) removeEnded(t *table) {
 	for token, e := range all.byToken {
-		_, exists := t.grant(e.key, token)
-		if !exists {
+		g, exists := t.grant(e.key, token)
+		if !exists || g.Reserved {
 			all.remove(token)
 		}
 	}
@@ -103,7 +104,8 @@ func (t *table) grant(key string, token uint64) (g lock.Grant, exists bool) {
 // Evict ends a grant for an admin without creating a second holder. It refuses further renewals, and frees the key
 // when the holder has released it or its lease is over. A new leader knows nothing of that, so call it again there.
 //
-// It fails with ErrNotCurrent once the grant is gone, or with ErrNotServing. Repeating it changes nothing.
+// It fails with ErrNotCurrent once the grant is gone, or with ErrReserved or ErrNotServing.
+// Repeating it changes nothing.
 func (s *Service) Evict(key string, token uint64) (Eviction, error) {
 	s.lock(nil)
 	defer s.unlock()
@@ -113,6 +115,9 @@ func (s *Service) Evict(key string, token uint64) (Eviction, error) {
 	g, exists := s.table.grant(key, token)
 	if !exists {
 		return Eviction{}, ErrNotCurrent
+	}
+	if g.Reserved {
+		return Eviction{}, ErrReserved
 	}
 
 	e := s.evictions.find(key, token)

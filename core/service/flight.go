@@ -28,7 +28,8 @@ type flight struct {
 	phase     phase
 	entry     lock.Entry
 	proposals []proposal
-	probes    []probe // held back until the entry lands
+	probes    []probe  // held back until the entry lands
+	lateBars  []string // see noteLateBar
 
 	number   uint64        // how many entries were begun
 	sealedAt time.Duration // of the last entry from seal
@@ -71,6 +72,7 @@ func (f *flight) begin(now time.Duration) {
 	f.entry.Elapsed = now
 	f.entry.Commands = f.entry.Commands[:0]
 	f.proposals = f.proposals[:0]
+	f.lateBars = nil
 }
 
 // beginSingle starts an entry for applyAtOnce, and returns its one command. Such an entry is never in flight,

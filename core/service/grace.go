@@ -9,19 +9,32 @@ import (
 
 // voidRenewals makes the renewals of an entry fail during a grace period after a crash. They get the token 0, which no
 // grant has. They stay in the entry, so that they are answered in order, and only by a node that still leads.
-func (t *table) voidRenewals(e *lock.Entry) {
-	if !t.summary.Grace {
+// The table itself holds back the renewals of reservations, which outlast that period.
+func (s *Service) voidRenewals() {
+	if !s.table.summary.Grace {
 		return
 	}
-	causes, _ := t.gracePeriod()
+	causes, _ := s.table.gracePeriod()
 	if causes&lock.AfterCrash == 0 {
 		return
 	}
-	for i := range e.Commands {
-		if e.Commands[i].Kind == lock.KindRenew {
-			e.Commands[i].Token = 0
+	for i := range s.flight.entry.Commands {
+		cmd := &s.flight.entry.Commands[i]
+		if cmd.Kind == lock.KindRenew {
+			s.voidRenewal(cmd)
 		}
 	}
+}
+
+func (s *Service) voidRenewal(cmd *lock.Command) {
+	g, exists := s.table.grant(cmd.Key, cmd.Token)
+	if g.Reserved {
+		return
+	}
+	if exists && g.Deadline > s.clock.now {
+		s.losses.voided.set(cmd.Token, cmd.Key)
+	}
+	cmd.Token = 0
 }
 
 // gracePeriod returns why the grace period runs, and for how much longer.

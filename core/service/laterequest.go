@@ -66,9 +66,10 @@ func (l *lateGrants) add(token uint64, grant *lock.Expiry) (isFirst bool) {
 	return true
 }
 
-// lateRequest returns nil unless a client's request has failed because its grant has expired.
+// lateRequest returns nil unless a client's request has found its grant expired.
 func (r *reporter) lateRequest(request *tokenRequest, result *lock.Result) *LateRequest {
-	if result.Status != lock.NotCurrent || request.session == nil {
+	hasEnded := result.Status == lock.NotCurrent || result.Status == lock.RecordedLate
+	if !hasEnded || request.session == nil {
 		return nil
 	}
 	var (

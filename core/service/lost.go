@@ -24,7 +24,10 @@ var lostFields = &wire.Fields{Code: wire.CodeLost}
 // forcedFields says that an admin has ended a grant.
 var forcedFields = &wire.Fields{Code: wire.CodeForced}
 
-// lossCausesKept is how many forced releases, and how many refused connections, a node remembers at least.
+// voidedFields says that a grace period after a crash has ended a grant.
+var voidedFields = &wire.Fields{Code: wire.CodeGracePeriod}
+
+// lossCausesKept is how many of each cause a node remembers at least.
 const lossCausesKept = 16384
 
 // losses knows why grants have ended early. Only the table's part of that outlasts a failover.
@@ -32,6 +35,7 @@ type losses struct {
 	observer LossObserver // may be nil
 
 	forced  recent[uint64, string]             // the keys of the grants that an admin has ended, by fencing token
+	voided  recent[uint64, string]             // likewise, those whose last renewal failed only because of a grace period
 	refused recent[lock.Holder, time.Duration] // the machine time at which a connection's client token was revoked
 
 	table     *table
@@ -41,7 +45,7 @@ type losses struct {
 
 func newLosses(observer LossObserver, t *table, e *evictions, out *outbox) losses {
 	l := losses{observer: observer, table: t, evictions: e, out: out}
-	l.forced.kept, l.refused.kept = lossCausesKept, lossCausesKept
+	l.forced.kept, l.voided.kept, l.refused.kept = lossCausesKept, lossCausesKept, lossCausesKept
 	return l
 }
 
@@ -62,6 +66,13 @@ func (l *losses) whyExpired(g *lock.Grant) wire.Loss {
 	return 0
 }
 
+// renewed notes that a grant has outlasted the grace period, if that had refused one of its renewals.
+func (l *losses) renewed(token uint64) {
+	if l.voided.get(token) != "" {
+		l.voided.set(token, "")
+	}
+}
+
 // explain returns the fields that tell session c why a grant is not current. It reports a lost one.
 func (l *losses) explain(c *Session, key string, token uint64) *wire.Fields {
 	if token == 0 { // a cancel
@@ -72,6 +83,9 @@ func (l *losses) explain(c *Session, key string, token uint64) *wire.Fields {
 	}
 	var lost bool
 	l.table.read(func(m *lock.Machine) { lost = m.Lost(key, token) })
+	if !lost && l.voided.get(token) == key {
+		return voidedFields
+	}
 	if !lost {
 		return noFields
 	}

@@ -75,10 +75,15 @@ func (t *table) rejection(w *waiter, why Refusal) *wire.Fields {
 		return failure(wire.CodeInMemory, "this server keeps its locks in memory, so a restart would repeat the job: "+
 			"start it without --in-memory")
 	case RefusedLevel:
-		return failure(wire.CodeLevel, "this request needs feature level %d, but the server is at level %d: "+
-			`ask an admin to finish the upgrade with "ticketing upgrade finalize"`, w.level(), t.summary.Level)
+		return t.levelTooLow(w.level())
 	}
 	return &wire.Fields{Code: why.String()}
+}
+
+// levelTooLow explains that a request needs a higher feature level.
+func (t *table) levelTooLow(needed uint32) *wire.Fields {
+	return failure(wire.CodeLevel, "this request needs feature level %d, but the server is at level %d: "+
+		`ask an admin to finish the upgrade with "ticketing upgrade finalize"`, needed, t.summary.Level)
 }
 
 // explainPeriodRefusal explains a result of periodRefusal.

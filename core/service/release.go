@@ -32,6 +32,7 @@ type tokenTerms struct {
 	cooldown time.Duration
 	report   lock.Report
 	source   string // of a renewal
+	reserves bool   // the renewal makes the grant a reservation
 	remarks
 
 	// These are as in the wire.Fields of a release.
@@ -56,6 +57,8 @@ func (r *tokenRequest) renews() bool { return r.renew != 0 }
 
 func (r *tokenRequest) kind() lock.Kind {
 	switch {
+	case r.reserves():
+		return lock.KindReserve
 	case r.renew != 0:
 		return lock.KindRenew
 	case r.revoke:
@@ -104,15 +107,15 @@ func (s *Service) Renew(c *Session, key string, token uint64, lease time.Duratio
 	s.submit(&tokenRequest{session: c, key: key, token: token, renew: lease}, kindRenewal)
 }
 
-// RenewWith is Renew for an extended request.
+// RenewWith is Renew for an extended request, which can also make the grant a reservation.
 func (s *Service) RenewWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
 	r := renewalOf(c, id, key, token, x)
 	s.submit(&r, kindRenewal)
 }
 
 func renewalOf(c *Session, id uint64, key string, token uint64, x *wire.Fields) tokenRequest {
-	ext := &tokenTerms{id: id, source: cleanSource(x.Source), remarks: remarksOf(x)}
-	return tokenRequest{session: c, key: key, token: token, renew: x.Lease, ext: ext}
+	ext := &tokenTerms{id: id, source: cleanSource(x.Source), reserves: x.Reserve != 0, remarks: remarksOf(x)}
+	return tokenRequest{session: c, key: key, token: token, renew: max(x.Lease, x.Reserve), ext: ext}
 }
 
 // submit handles a release or renewal of a session.
@@ -143,6 +146,8 @@ func (s *Service) accept(r *tokenRequest, kind requestKind) {
 		s.flight.answerProbe(probe{session: c, key: r.key}, &s.out)
 	case !r.space.mayLock(c):
 		s.denyTokenRequest(r)
+	case r.reserves() && s.table.summary.Level < lock.ReserveLevel:
+		s.out.deliver(c, r.answer(Failed, s.table.levelTooLow(lock.ReserveLevel)))
 	case r.renews():
 		s.queueTokenRequest(r)
 	case r.revoke:
@@ -196,26 +201,27 @@ func (s *Service) queueTokenRequest(r *tokenRequest) {
 	}
 }
 
-// answerTokenRequest ends a release or renewal that the table has decided. stop is that of a renewed grant, or nil.
-func (s *Service) answerTokenRequest(r *tokenRequest, outcome Outcome, stop *lock.Stop) {
+// answerTokenRequest ends a release or renewal that the table has decided. NotCurrent gets its own fields.
+func (s *Service) answerTokenRequest(r *tokenRequest, outcome Outcome, fields *wire.Fields) {
 	s.uncountTokenRequest(r)
 	switch {
 	case r.forced != nil:
 		s.out.answerForced(r.forced, outcome == Released, nil)
 	case r.session != nil:
-		a := Answer{Outcome: outcome, Key: r.key, Token: r.token}
-		fields := withStop(noFields, stop)
 		if outcome == NotCurrent {
 			fields = s.losses.explain(r.session, r.key, r.token)
 		}
-		if r.ext != nil {
-			a.Owner, a.Ext = r.ext.id, fields
-		}
-		if outcome == Failed {
-			a.Ext = sharedCooldownFields
-		}
-		s.out.deliver(r.session, &a)
+		s.out.deliver(r.session, r.answer(outcome, fields))
 	}
+}
+
+// answer returns the answer to a session's request. Only an extended one gets the fields.
+func (r *tokenRequest) answer(outcome Outcome, fields *wire.Fields) *Answer {
+	a := &Answer{Outcome: outcome, Key: r.key, Token: r.token}
+	if r.ext != nil {
+		a.Owner, a.Ext = r.ext.id, fields
+	}
+	return a
 }
 
 // abandonTokenRequest ends a release or renewal without a result. An operator gets the error. The protocol has no

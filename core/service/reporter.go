@@ -217,12 +217,19 @@ func (r *reporter) expiry(g *lock.Grant, now time.Duration, p *space, why wire.L
 	return &e.End
 }
 
+// IsReservation reports whether the Lease of an expiry is the whole length of a reservation. One that is no longer
+// than a lease passes for a lease.
+func IsReservation(lease time.Duration) bool { return lease > wire.MaxLease*time.Second }
+
 func (r *reporter) describeExpiry(g *lock.Grant, now time.Duration, p *space) *LeaseEvent {
 	e := &LeaseEvent{Key: g.Key, Slots: g.Slots, Lease: g.Lease, Namespace: p.rules, End: End{
 		Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals, Expired: true, Job: g.Job, Stopped: g.Stop != nil,
 		At: r.clock.timeOf(r.clock.now), Held: now - g.Since, Lag: now - g.Deadline, Entry: r.entry, EndsRun: g.Job,
 	}}
 	e.Source = r.sources[g.Token]
+	if g.Reserved { // its short lease says nothing about why it has ended
+		e.Lease = g.Deadline - g.Since
+	}
 	if g.WallEnd != 0 { // it has a minimum
 		e.Cooldown = r.table.behind(g.Key).Cooldown
 	}

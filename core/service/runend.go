@@ -8,7 +8,7 @@ import (
 )
 
 // RunEvent is the end of a run. The result of a watched run can arrive days late and out of order. If the table had
-// given that run up, a second event with the same token corrects the first.
+// given that run up, a second event with the same token corrects the first. So does one for a lock.Run that is Late.
 type RunEvent struct {
 	Key       string
 	Run       lock.Run    // as in the job's record
@@ -16,6 +16,7 @@ type RunEvent struct {
 	Namespace *Namespace  // nil if the key is in none
 
 	// A locked run has one of these: the end of its grant. The Observer receives that afterwards, with EndsRun.
+	// For a Late run, it is the release that came after the expiry.
 	Release *ReleaseEvent
 	Expiry  *LeaseEvent
 
@@ -73,6 +74,10 @@ func (s *Service) reportRun(out *lock.Outcome, end *lock.RunEnd, during *proposa
 		release := during.request
 		release.space = space
 		e.Release = s.events.describeRelease(&release, &out.Results[end.Applied])
+		if end.Run.Late {
+			e.Release.Late = s.events.lateRequest(&release, &out.Results[end.Applied])
+			e.Release.Holder = e.Holder
+		}
 		e.Holder = e.Release.Holder
 		if release.ext != nil {
 			e.addRemarks(&release.ext.remarks)

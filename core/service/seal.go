@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // Tick is the longest time between two entries of a cluster while a key has a grant. Entries replicate
@@ -49,7 +50,7 @@ func (s *Service) nextEntry() time.Duration {
 		next = min(next, deadline, s.table.nextOverdue())
 	}
 	if running && s.clustered && !s.table.summary.OnlyCooling { // the others have a wall-clock end
-		next = min(next, s.flight.sealedAt+Tick)
+		next = min(next, s.flight.sealedAt+s.tickBefore(deadline))
 	}
 	if s.table.summary.Planned {
 		next = min(next, s.flight.sealedAt+lock.Beat)
@@ -58,6 +59,16 @@ func (s *Service) nextEntry() time.Duration {
 		next = min(next, s.queues.regroupEnd)
 	}
 	return next
+}
+
+// tickBefore returns the longest time between two entries, given the table's next deadline. If that is further away
+// than any lease, only reservations are held, and they aren't worth a commit every second for days.
+func (s *Service) tickBefore(deadline time.Duration) time.Duration {
+	isFar := deadline-s.flight.sealedAt > wire.MaxLease*time.Second+lock.Beat
+	if isFar && !s.table.summary.Grace {
+		return lock.Beat
+	}
+	return Tick
 }
 
 // seal builds the next entry from the backlog and the ready queues. It chooses the waiters to grant only now,
@@ -77,7 +88,7 @@ func (s *Service) seal() {
 	s.backlog.moveJobCommands(&s.flight)
 	s.sealSilentRuns() // after the reports, so that a result that has arrived counts
 	s.sealClientRequests()
-	s.table.voidRenewals(&s.flight.entry)
+	s.voidRenewals()
 }
 
 // sealClientRequests divides the rest of the entry among renewals, releases and grants, so that none of them can
@@ -99,7 +110,9 @@ func (s *Service) sealTokenRequest(r *tokenRequest) {
 	if r.revoke && r.wasHeld {
 		r.revoke = !s.releasedMeanwhile(r)
 	}
-	s.table.writeTokenRequest(s.flight.addTokenRequest(r), r)
+	cmd := s.flight.addTokenRequest(r)
+	s.table.writeTokenRequest(cmd, r)
+	s.flight.noteLateBar(cmd)
 	if r.kind() == lock.KindRelease && !r.void {
 		s.prepareHandOver(r)
 	}
@@ -138,6 +151,9 @@ func (s *Service) sealGrants() {
 		switch {
 		case s.queues.regrouping(w, s.clock.now):
 			s.queues.blockForRegroup(q)
+		case s.flight.mayBarLate(q.key):
+			q.leaving = 0
+			s.queues.markReady(q)
 		case s.mayBecomeBarred(w):
 			q.leaving = 0
 			s.queues.block(q, 0, never)

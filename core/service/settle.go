@@ -145,7 +145,7 @@ func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
 	if request.space == nil {
 		request.space = s.usage.spaces.of(request.key)
 	}
-	outcome := Released
+	outcome, fields := Released, noFields
 	switch r.Status {
 	case lock.Released:
 		// If the key cools down, the grant for its first waiter fails, and requeue puts that back.
@@ -160,10 +160,15 @@ func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
 		if x := request.ext; x != nil && (x.report.Ending.Success() || x.report.Leftover() != 0) {
 			s.endFutileWaits(request.key)
 		}
+	case lock.RecordedLate:
+		s.events.release(request, r)
+		s.endFutileWaits(request.key)
+		fields = lateFields
 	case lock.Cooling:
 		s.events.repeat(request)
+		fields = s.table.releasedFields(request)
 	case lock.Refused:
-		outcome = Failed
+		outcome, fields = Failed, sharedCooldownFields
 	case lock.CooldownEnded:
 		s.profile.vacancyChanged(request.key)
 		s.grantEnded(request.key, nil)
@@ -173,20 +178,34 @@ func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
 			s.events.release(request, r)
 		}
 	}
-	s.answerTokenRequest(request, outcome, nil)
+	s.answerTokenRequest(request, outcome, fields)
 }
 
 func (s *Service) settleRenewal(request *tokenRequest, r *lock.Result) {
-	if !request.void { // that one isn't late, so it must not look like an overlap
+	switch {
+	case r.Status == lock.InGracePeriod && request.ext != nil: // the basic frames have no such answer
+		s.answerTokenRequest(request, Busy, s.table.busyFields(RefusedGracePeriod))
+		return
+	case r.Status == lock.Refused:
+		s.answerTokenRequest(request, Failed, unreservableFields)
+		return
+	case !request.void: // that one isn't late, so it must not look like an overlap
 		s.events.renewal(request, r)
 	}
 	if r.Status != lock.Renewed {
 		s.answerTokenRequest(request, NotCurrent, nil)
 		return
 	}
+
 	s.sources.note(request)
+	s.losses.renewed(request.token)
 	s.grantExtended(request.key, request.token, s.flight.entry.Elapsed+r.Left)
-	s.answerTokenRequest(request, Renewed, r.Stop)
+	fields := withStop(noFields, r.Stop)
+	if r.Reserved {
+		s.evictions.remove(request.token) // it began while the reservation was in flight
+		fields = withReserve(fields, wholeMilliseconds(r.Left))
+	}
+	s.answerTokenRequest(request, Renewed, fields)
 }
 
 // grantExtended makes the waiters of a renewed key wait for the new deadline. If the first waiter is

@@ -18,7 +18,7 @@ type LastingSink interface {
 // A client that is alive after all resends its claims, and keeps its places. One without claims couldn't do that.
 func (s *Service) endSilentHolder(g *lock.Grant) {
 	c := s.sessions.byAddr[g.Holder.Addr]
-	if c == nil || c.waiters.len == 0 || g.Claim == (lock.Claim{}) {
+	if c == nil || c.waiters.len == 0 || g.Claim == (lock.Claim{}) || g.Reserved {
 		return
 	}
 	connection, lasts := c.sink.(LastingSink)

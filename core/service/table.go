@@ -110,4 +110,7 @@ func (t *table) writeTokenRequest(cmd *lock.Command, r *tokenRequest) {
 	if r.ext.report.Ending != 0 {
 		cmd.Kind, cmd.Report = finishKind(r.ext.report), r.ext.report
 	}
+	if r.ext.countsIfLate() && t.summary.Level >= lock.ReserveLevel {
+		cmd.Kind, cmd.Notice = lock.KindFinishInTime, &lock.Notice{Ago: r.ext.idle}
+	}
 }

@@ -34,6 +34,7 @@ type Key struct {
 
 	OnlyStandbys bool // it has waiters, and each is a Waiter.Standby
 
+	Reserved  bool       // the grant is a reservation, which ends after Left
 	Stoppable bool       // the holder acts on a stop
 	Stop      *lock.Stop // nil unless an operator has asked the holder to stop
 	// Pause is nil unless the key's job is paused. That alone doesn't make the key active. Holders doesn't set it.
@@ -45,6 +46,7 @@ func grantView(g *lock.Grant, now time.Duration) Key {
 	k := Key{
 		Key: g.Key, Held: true, Token: g.Token, Owner: g.Owner, Holder: g.Holder, Lease: g.Lease, Renewals: g.Renewals,
 		HeldFor: max(0, now-g.Since), Left: max(0, g.Deadline-now), Share: g.Share, Stoppable: g.Stoppable, Stop: g.Stop,
+		Reserved: g.Reserved,
 	}
 	if g.Slots > 1 {
 		k.Holders = g.Holders

@@ -242,23 +242,24 @@ func (all *watches) holders(key string, f *flight) *wire.Fields {
 
 func holderFields(m *lock.Machine, key string) *wire.Fields {
 	var list []wire.Holder
+	var reserved time.Duration
 	for g := range m.Holders(key) {
+		reserved = reservedFor(&g, m.Now())
 		list = append(list, wire.Holder{Token: g.Token, Slots: max(1, g.Slots), Name: g.Holder.Name, Note: g.Note})
 		if len(list) == wire.MaxListed {
 			break
 		}
 	}
 	version, holders := m.Version(key)
-	return &wire.Fields{Options: wire.Options{Version: version, Count: uint64(holders), Holders: wire.EncodeHolders(list)}}
+	options := wire.Options{Version: version, Count: uint64(holders), Holders: wire.EncodeHolders(list)}
+	return &wire.Fields{Options: options, Reserve: reserved}
 }
 
 // heldFields says that a watched grant is current.
 var heldFields = &wire.Fields{Options: wire.Options{Count: 1}}
 
 func (all *watches) grantFields(w *watch) *wire.Fields {
-	var g lock.Grant
-	var held bool
-	all.table.read(func(m *lock.Machine) { g, held = m.Grant(w.key, w.token) })
+	g, held := all.table.grant(w.key, w.token)
 	if !held {
 		return all.losses.explain(w.session, w.key, w.token)
 	}
@@ -266,7 +267,7 @@ func (all *watches) grantFields(w *watch) *wire.Fields {
 		e.told = true
 		return forcedFields
 	}
-	return withStop(heldFields, g.Stop)
+	return withReserve(withStop(heldFields, g.Stop), reservedFor(&g, all.table.clock.now))
 }
 
 // refuseAll tells all observers that this node no longer knows the holders.

@@ -16,7 +16,7 @@ func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []b
 	e = e.duration(10, x.Period).number(11, x.Start).number(12, x.PeriodEnd).text(13, x.Zone).number(14, x.Clock).duration(15, x.Overdue)
 	e = e.number(16, x.Slots).text(17, x.Note).number(18, x.Version)
 	e = e.text(19, x.Schedule).duration(20, x.LateAfter).flag(21, x.Again).number(22, x.Run).text(23, x.File).duration(24, x.Ago)
-	e = e.flag(25, x.FindSimilar)
+	e = e.flag(25, x.FindSimilar).duration(26, x.Reserve)
 	e = e.duration(128, x.Waited).bytes(129, x.Trace[:], x.Trace != Trace{})
 	e = e.number(130, x.Level).flag(131, x.Serving).text(132, x.Code).text(133, x.Message)
 	e = e.flag(134, x.Job).number(135, x.Outcome).number(136, x.Exit).text(137, string(x.Holding))

@@ -185,6 +185,9 @@ func (r *Recorder) addRelease(e *service.ReleaseEvent, trace string) {
 		r.add(&note)
 	default:
 		note := Event{At: e.At.Add(-e.Took), Key: e.Key, Token: e.Token, Holder: e.By, Text: "release"}
+		if e.EndsRun { // its result has replaced the loss of the run
+			note.Details = ReportDetails(e.Report).traced(trace)
+		}
 		note.Details = note.Details.withLoss(e)
 		r.addStale(&note, e.Late)
 	}

@@ -71,7 +71,8 @@ func (r *Run) complete(other *Run) (changed bool) {
 	if other.Again && !r.Again {
 		r.Again, changed = true, true
 	}
-	corrects := r.Watched && other.corrects(r)
+	mayBeCorrected := r.Watched || r.Ending == lock.Lost && !other.isGivenUp()
+	corrects := mayBeCorrected && other.corrects(r)
 	ends := r.Ending == 0 && other.Ending != 0 || corrects
 	if corrects {
 		r.Trace = "" // that of the loss
@@ -79,7 +80,7 @@ func (r *Run) complete(other *Run) (changed bool) {
 	if ends {
 		r.End, r.Ending, r.Code, changed = other.End, other.Ending, other.Code, true
 	}
-	isOutdated := r.Watched && other.isGivenUp() && !r.isGivenUp()
+	isOutdated := other.isGivenUp() && !r.isGivenUp()
 	if other.Trace != "" && !isOutdated && (ends || r.Trace == "") { // the trace of the end has the failure
 		r.Trace, changed = other.Trace, true
 	}
@@ -89,7 +90,7 @@ func (r *Run) complete(other *Run) (changed bool) {
 	return changed
 }
 
-// corrects reports whether r is a better end of a watched run than the one with which the table has given it up.
+// corrects reports whether r is a better end of a run than the one with which the table has given it up.
 func (r *Run) corrects(known *Run) bool {
 	return known.isGivenUp() && r.Ending != 0 && (!r.isGivenUp() || r.End > known.End)
 }
