@@ -15,12 +15,21 @@ pub struct Blocker {
     pub held_for: Duration,
     /// The number of holders. It is more than 1 only for a semaphore or a shared lock.
     pub holder_count: u64,
+    /// That client's [note](crate::Hold::note), which can be empty. Escape it before you display it.
+    pub note: String,
+    /// If the lock was reserved with `ticketing acquire --for`, how much of that time is left.
+    pub reserved_for: Option<Duration>,
 }
 
 impl Blocker {
     pub(crate) fn from_reply(reply: &Frame<'_>) -> Option<Self> {
-        let held_for = Duration::from_millis(reply.held_for);
-        (reply.count != 0).then(|| Self { holder: reply.held_by.into(), held_for, holder_count: reply.count })
+        (reply.count != 0).then(|| Self {
+            holder: reply.held_by.into(),
+            held_for: Duration::from_millis(reply.held_for),
+            holder_count: reply.count,
+            note: reply.note.into(),
+            reserved_for: (reply.reserve != 0).then(|| Duration::from_millis(reply.reserve)),
+        })
     }
 }
 
@@ -31,16 +40,25 @@ impl fmt::Display for Blocker {
         } else {
             write!(f, "{:?}", self.holder)?;
         }
-        f.write_str(" has held it for ")?;
-        match self.held_for.as_secs() {
-            0 => write!(f, "{:?}", self.held_for)?,
-            1..60 => write!(f, "{:.1?}", self.held_for)?,
-            seconds @ 60..3600 => write!(f, "{}m{}s", seconds / 60, seconds % 60)?,
-            seconds => write!(f, "{}h{}m", seconds / 3600, seconds / 60 % 60)?,
-        }
+        write!(f, " has held it for {}", rounded(self.held_for))?;
         if self.holder_count > 1 {
             write!(f, ", and is one of {} holders", self.holder_count)?;
         }
+        if let Some(left) = self.reserved_for {
+            write!(f, ", and has reserved it for another {}", rounded(left))?;
+        }
+        if !self.note.is_empty() {
+            write!(f, " (note: {:?})", self.note)?;
+        }
         Ok(())
+    }
+}
+
+fn rounded(time: Duration) -> String {
+    match time.as_secs() {
+        0 => format!("{time:?}"),
+        1..60 => format!("{time:.1?}"),
+        seconds @ 60..3600 => format!("{}m{}s", seconds / 60, seconds % 60),
+        seconds => format!("{}h{}m", seconds / 3600, seconds / 60 % 60),
     }
 }

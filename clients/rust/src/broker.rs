@@ -160,6 +160,8 @@ impl TicketBroker {
     /// [`hold`](Self::hold) is dropped. Pending acquires fail with [`ErrorKind::Closed`], or with
     /// [`ErrorKind::Indeterminate`] if the server doesn't answer.
     ///
+    /// An [election](crate::Hold::elect) shuts down, and its function gets those 5 seconds to return.
+    ///
     /// If no server has confirmed a job's success yet, `close` keeps trying until that job's lease ends, so that
     /// another host doesn't repeat the job. A signal that ends the process also ends this wait. If your program handles
     /// signals itself, drop this future when one arrives.
@@ -181,7 +183,7 @@ impl TicketBroker {
         drop(timeout(ANSWER_TIME, broker.acquires.emptied()).await); // until the cancelled acquires are answered
         let mut background = broker.background.subscribe();
         let releases = async {
-            let locks: Vec<Lock> = self.held().values().cloned().collect();
+            let locks: Vec<Lock> = self.held().values().filter(|lock| !lock.leads()).cloned().collect();
             for lock in locks {
                 lock.finish();
                 if !lock.is_kept() && self.held().remove(&lock.token()).is_some() {

@@ -23,7 +23,7 @@ pub enum ErrorKind {
     /// lock may or may not be released.
     Indeterminate,
     /// [`Hold::run`](crate::Hold::run) lost a lock before the work was done, for example because its lease couldn't be
-    /// renewed in time. Another client may have held the lock and worked at the same time.
+    /// renewed in time, or it reached its maximum. Another client may have held the lock and worked at the same time.
     Lost,
     /// A duration is out of range. Nothing was sent.
     UnsupportedDuration,
@@ -170,12 +170,13 @@ pub struct Error {
     details: Option<Box<Details>>,
 }
 
-/// Why a server says that a grant has ended.
+/// Why a lock has ended. A server gives all causes but the maximum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum EndCause {
     DataLost,
     Forced,
     GracePeriod,
+    Maximum { length: Duration, held_for: Duration },
 }
 
 impl EndCause {
@@ -262,11 +263,14 @@ impl Error {
             EndCause::GracePeriod => {
                 Self::new(kind, "the server ended the lock because it began a grace period after a crash")
             }
+            EndCause::Maximum { length, .. } => {
+                Self::new(kind, format!("the work didn't end within its maximum of {length:?}"))
+            }
         };
         Self { details: Some(Box::new(Details::Ended(cause))), ..err }
     }
 
-    /// Returns why a server has said that the grant has ended.
+    /// Returns why the lock has ended, if that is known.
     pub(crate) fn end_cause(&self) -> Option<EndCause> {
         match self.details.as_deref()? {
             Details::Ended(cause) => Some(*cause),

@@ -17,6 +17,7 @@ use crate::{
     limit::Limit,
     log,
     loss::{Loss, Reason},
+    maximum::{Maximum, check_maximum},
     parent,
     requests::Action,
     session::Session,
@@ -59,11 +60,12 @@ tokio::task_local! {
 /// call [`run`](Self::run).
 #[must_use = "nothing happens before `run`"]
 pub struct Hold {
-    broker: TicketBroker,
+    pub(crate) broker: TicketBroker,
     pub(crate) keys: Vec<String>,
     lease: Option<Duration>,
     wait: Option<Duration>,
     once: bool,
+    maximum: Duration,
     source: Source,
     drop_after: Duration,
     pub(crate) terms: Terms,
@@ -90,8 +92,9 @@ impl Hold {
             lease: None,
             wait: None,
             once: false,
+            maximum: Duration::MAX,
             source,
-            drop_after: Duration::ZERO,
+            drop_after: Duration::MAX,
             terms: Terms::default(),
             waiting: Box::new(|_| {}),
         }
@@ -117,6 +120,20 @@ impl Hold {
     /// Has the hold give up at once if a lock is held, unless the caller has chosen a wait.
     pub(crate) fn try_by_default(&mut self) {
         self.once |= self.wait.is_none();
+    }
+
+    pub(crate) fn limits_wait(&self) -> bool {
+        self.once || self.wait.is_some()
+    }
+
+    /// Limits how long the work may hold the locks, so that they become free if it hangs. By default there is no limit.
+    /// Work that makes progress can restart the time with [`Lock::extend`].
+    ///
+    /// At the maximum, the locks are lost: the work's future is dropped, and `run` fails with [`ErrorKind::Lost`]. The
+    /// locks stay held until their lease ends, so that threads and tasks of the work have time to stop.
+    pub fn maximum(mut self, maximum: Duration) -> Self {
+        self.maximum = maximum;
+        self
     }
 
     /// Sets how long to wait for the locks. By default there is no limit. If a cluster hasn't answered when the wait is
@@ -198,7 +215,7 @@ impl Hold {
     /// - [`ErrorKind::Nested`]: the call is inside the `work` of a holder of one of the locks, or under a
     ///   `ticketing run` that holds it, and locks aren't reentrant. A spawned task doesn't count as inside, so it waits
     ///   for the lock.
-    /// - [`ErrorKind::Lost`]: a lock was lost before `work` was done.
+    /// - [`ErrorKind::Lost`]: a lock was lost before `work` was done, or the [`maximum`](Self::maximum) was reached.
     /// - [`ErrorKind::Stopped`]: an admin asked the holder to stop before `work` was done.
     /// - [`ErrorKind::Paused`]: the key belongs to a paused job, and the wait is over. The error is also `Held`.
     /// - [`ErrorKind::Dropped`]: an admin removed the request from the queue.
@@ -234,7 +251,7 @@ impl Hold {
     }
 
     pub(crate) async fn run_and_release<F: Future>(
-        self,
+        &self,
         work: impl FnOnce(Vec<Lock>) -> F,
         is_error: fn(&F::Output) -> bool,
         outcome_of: impl FnOnce(&F::Output) -> Outcome,
@@ -245,12 +262,7 @@ impl Hold {
         self.check_nested(&keys, &held)?;
         let _running = self.broker.work_in_background();
         let mut kept = self.acquire_all(&keys).await.inspect_err(|err| log_pause(err, &self.terms))?;
-        let report = |outcome| if self.terms.reports || self.terms.is_run() { outcome } else { Outcome::Unreported };
-        // From here on, a minimum holds, and a dropped future is an interruption.
-        for Kept { ticket, .. } in &mut kept {
-            ticket.plan_release(Duration::ZERO, report(Outcome::Interrupted), "");
-            ticket.in_use = true;
-        }
+        self.begin_work(&mut kept);
         let lock_of = |key| kept.iter().find(|kept| kept.ticket.key() == key).map(|kept| (*kept.ticket).clone());
         let locks = self.keys.iter().filter_map(|key| lock_of(key.as_str())).collect();
         held.extend(kept.iter().map(|kept| (self.broker.clone(), (*kept.ticket).clone())));
@@ -260,7 +272,7 @@ impl Hold {
             stopped = first_stopped(&kept, self.drop_after) => Err(stopped),
         };
         let returned_at = returned.is_ok().then(Instant::now);
-        let errored = returned.as_ref().is_ok_and(is_error);
+        let returned_error = returned.as_ref().is_ok_and(is_error);
         let output = returned.as_ref().ok().and_then(output_of).unwrap_or_default();
         let result = returned.and_then(|returned| self.check_undisturbed(&kept).map(|()| returned));
         let result = result.inspect_err(|err| self.log_loss(err)); // now, because the caller may drop the release
@@ -269,20 +281,24 @@ impl Hold {
             find_refused(&kept).await;
         }
         let outcome = match &result {
-            Ok(returned) => report(outcome_of(returned)),
-            Err(err) if err.kind() == ErrorKind::Stopped => Outcome::Interrupted,
-            Err(_) => report(Outcome::Failed),
+            Ok(returned) => self.reported(outcome_of(returned)),
+            Err(err) if err.kind() == ErrorKind::Stopped => self.outcome_of_stop(),
+            Err(_) => self.reported(Outcome::Failed),
         };
+        let errored = returned_error && outcome != Outcome::Succeeded;
         let cooldown = if outcome == Outcome::Succeeded { self.terms.cooldown } else { Duration::ZERO };
         let is_lost = result.as_ref().is_err_and(|err| err.kind() == ErrorKind::Lost);
-        let in_time = self.terms.is_run() && returned_at.is_some() && !is_lost;
-        let is_awaited = self.terms.is_run() && outcome == Outcome::Succeeded;
+        let is_held = result.as_ref().err().is_none_or(|err| err.kind() == ErrorKind::Stopped);
+        let in_time = self.terms.is_run() && returned_at.is_some() && is_held;
+        let is_awaited = self.terms.is_run() && outcome == Outcome::Succeeded && !self.terms.is_election;
         for Kept { ticket, renewals } in &mut kept {
             let gave_up = is_lost && ticket.is_given_up(self.margin());
             let loss = if gave_up { renewals.why_lost() } else { Loss::default() };
             let awaited_until = is_awaited.then(|| ticket.end().timer);
             ticket.plan_release(cooldown, outcome, &output);
             ticket.note_end(WorkEnd { errored, gave_up, loss, returned: returned_at, in_time, awaited_until });
+            let is_cut_off = returned_at.is_none() && matches!(ticket.stated_end(), Some(EndCause::Maximum { .. }));
+            ticket.release_with_left = is_cut_off.then_some(Duration::ZERO);
             if outcome == Outcome::Succeeded {
                 ticket.later_time = self.report_time();
             }
@@ -295,6 +311,28 @@ impl Hold {
             (Err(stopped), Err(lost)) if stopped.kind() == ErrorKind::Stopped => Err(lost),
             (result, released) => result.and_then(|returned| released.map(|()| returned)),
         }
+    }
+
+    /// Starts the maximum, and plans the release for a future that is dropped. From here on, a minimum holds.
+    fn begin_work(&self, kept: &mut [Kept]) {
+        let maximum = Arc::new(Maximum::start(self.maximum));
+        for Kept { ticket, .. } in kept {
+            ticket.set_maximum(maximum.clone());
+            ticket.plan_release(Duration::ZERO, self.reported(self.outcome_of_stop()), "");
+            ticket.in_use = true;
+            if self.terms.is_election {
+                ticket.lead();
+                ticket.release_with_left = Some(self.margin());
+            }
+        }
+    }
+
+    fn reported(&self, outcome: Outcome) -> Outcome {
+        if self.terms.reports || self.terms.is_run() { outcome } else { Outcome::Unreported }
+    }
+
+    fn outcome_of_stop(&self) -> Outcome {
+        if self.terms.is_election { Outcome::Succeeded } else { Outcome::Interrupted }
     }
 
     /// How long a success is reported in the background: until its period and its cooldown are over.
@@ -321,6 +359,7 @@ impl Hold {
     /// Returns the keys in the order in which they are acquired, so that two callers can't deadlock.
     fn check(&self) -> Result<Vec<Arc<str>>, Error> {
         check_lease(self.lease_or_default())?;
+        check_maximum(self.maximum)?;
         check_cooldown("minimum", self.terms.minimum)?;
         check_cooldown("cooldown", self.terms.cooldown)?;
         self.terms.check(self.keys.len())?;
@@ -571,7 +610,7 @@ impl Hold {
             let cooling = ticket.ending.has_cooldown();
             let recording = self.terms.needs_record()
                 && matches!(ticket.ending, Action::Release { outcome: Outcome::Succeeded, .. });
-            if !connected && !cooling && !recording {
+            if ticket.release_with_left.is_some() || !connected && !cooling && !recording {
                 ticket.release_later(LATER_TIME);
                 continue;
             }

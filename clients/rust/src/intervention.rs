@@ -12,7 +12,7 @@ use crate::wire::extension::Frame;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Stop {
-    /// The admin who made the request.
+    /// The admin who made the request, or "this program" if an [election](crate::Hold::elect) is shutting down.
     pub by: String,
     /// The reason that the admin gave.
     pub reason: String,

@@ -16,6 +16,7 @@ mod config;
 mod connect;
 mod credentials;
 mod cutoff;
+mod election;
 mod encode;
 mod error;
 #[cfg(any(feature = "postgres", feature = "mysql", feature = "sqlite"))]
@@ -32,6 +33,7 @@ mod limit;
 mod lock;
 mod log;
 mod loss;
+mod maximum;
 mod observe;
 mod parent;
 mod patience;

@@ -11,7 +11,14 @@ use std::{
 
 use tokio::{sync::Notify, time::sleep};
 
-use crate::{Stop, clock::Moment, error::EndCause, source::Source, wire::extension::Trace};
+use crate::{
+    Error, ErrorKind, Stop,
+    clock::Moment,
+    error::EndCause,
+    maximum::{Maximum, check_maximum},
+    source::Source,
+    wire::extension::Trace,
+};
 
 /// How often a lock is checked against the clock that counts while the machine sleeps.
 const CHECK_TIME: Duration = Duration::from_secs(1);
@@ -74,8 +81,11 @@ struct Shared {
     trace: Option<Trace>,
     tick: OnceLock<SystemTime>,
     source: OnceLock<Source>,
+    /// Set when the work of a hold begins.
+    maximum: OnceLock<Arc<Maximum>>,
     lease: Mutex<Lease>,
-    over: Notify,
+    /// The lock is over, or its maximum has moved.
+    changed: Notify,
     stop: OnceLock<Stop>,
     stopped: Notify,
 }
@@ -84,10 +94,12 @@ struct Lease {
     end: Moment,
     /// Released, lost, or expired by this client's count. It never comes back.
     over: bool,
-    /// Why it is over, if a server has said so.
+    /// Why it is over, if a server has said so, or it has reached its maximum.
     ending: Option<EndCause>,
     /// A [`Hold`](crate::Hold) or a release with a cooldown ends this lock, also if the broker closes.
     kept: bool,
+    /// It belongs to an election's leader, which hands it over by itself if the broker closes.
+    leads: bool,
 }
 
 impl Lock {
@@ -100,10 +112,23 @@ impl Lock {
         trace: Option<Trace>,
     ) -> Self {
         let domain = if durable { Domain::Cluster } else { Domain::SingleProcess };
-        let lease = Mutex::new(Lease { end, over: false, ending: None, kept: false });
-        let (over, stop, stopped) = (Notify::new(), OnceLock::new(), Notify::new());
-        let (tick, source) = (OnceLock::new(), OnceLock::new());
-        Self(Arc::new(Shared { key, token, domain, exclusive, trace, tick, source, lease, over, stop, stopped }))
+        let lease = Mutex::new(Lease { end, over: false, ending: None, kept: false, leads: false });
+        let (changed, stop, stopped) = (Notify::new(), OnceLock::new(), Notify::new());
+        let (tick, source, maximum) = (OnceLock::new(), OnceLock::new(), OnceLock::new());
+        Self(Arc::new(Shared {
+            key,
+            token,
+            domain,
+            exclusive,
+            trace,
+            tick,
+            source,
+            maximum,
+            lease,
+            changed,
+            stop,
+            stopped,
+        }))
     }
 
     /// The key of the lock.
@@ -140,10 +165,41 @@ impl Lock {
     /// How much of the lease is left. It is never more than the server's own count, and 0 once the lock has ended.
     pub fn remaining(&self) -> Duration {
         let mut lease = self.lease();
+        if !lease.over {
+            lease.ending = self.0.maximum.get().and_then(|maximum| maximum.reached_before(lease.end));
+            lease.over = lease.ending.is_some();
+        }
         let left = if lease.over { Duration::ZERO } else { lease.end.remaining() };
         // The caller may stop because of this, so no renewal may bring the lock back.
         lease.over |= left.is_zero();
         left
+    }
+
+    /// Restarts the [`maximum`](crate::Hold::maximum) of all locks of this hold, so that it ends this long from now,
+    /// even if that is sooner than before. Call it whenever your work makes progress, and the locks become free if the
+    /// work hangs. It sends no request, because the lease is renewed anyway.
+    ///
+    /// # Errors
+    ///
+    /// - [`ErrorKind::Lost`]: the lock has already ended, and nothing can bring it back.
+    /// - [`ErrorKind::UnsupportedDuration`]: `maximum` is zero.
+    /// - [`ErrorKind::InvalidOptions`]: the lock belongs to a [`Ticket`](crate::Ticket), which has no maximum.
+    pub fn extend(&self, maximum: Duration) -> Result<(), Error> {
+        check_maximum(maximum)?;
+        let failed = |kind, why| Error::new(kind, why).during("extend", self.shared_key(), None, Duration::ZERO);
+        let Some(current) = self.0.maximum.get() else {
+            return Err(failed(ErrorKind::InvalidOptions, "a ticket has no maximum; to extend its lease, use renew"));
+        };
+        let is_extended = !self.remaining().is_zero() && current.restart(maximum);
+        if !is_extended {
+            return Err(failed(ErrorKind::Lost, "the lock has already ended"));
+        }
+        self.0.changed.notify_waiters();
+        Ok(())
+    }
+
+    pub(crate) fn set_maximum(&self, maximum: Arc<Maximum>) {
+        self.0.maximum.get_or_init(|| maximum);
     }
 
     /// Waits until the lock is released, or until its lease expires or is lost. If the machine sleeps
@@ -157,12 +213,13 @@ impl Lock {
     }
 
     /// An admin's request to stop the work, once it has arrived. It is always `None` unless you have called
-    /// [`Hold::stoppable`](crate::Hold::stoppable).
+    /// [`Hold::stoppable`](crate::Hold::stoppable), or an [election](crate::Hold::elect) is shutting down.
     pub fn stop_request(&self) -> Option<&Stop> {
         self.0.stop.get()
     }
 
-    /// Waits until an admin asks the work to stop. See [`Hold::stoppable`](crate::Hold::stoppable).
+    /// Waits until an admin asks the work to stop, or an [election](crate::Hold::elect) shuts down. See
+    /// [`Hold::stoppable`](crate::Hold::stoppable).
     ///
     /// # Cancellation safety
     ///
@@ -186,15 +243,16 @@ impl Lock {
     /// Waits until no more than `margin` of the lease is left.
     pub(crate) async fn ending(&self, margin: Duration) {
         loop {
-            let mut over = pin!(self.0.over.notified());
-            over.as_mut().enable();
+            let mut changed = pin!(self.0.changed.notified());
+            changed.as_mut().enable();
             let left = self.remaining().saturating_sub(margin);
             if left.is_zero() {
                 return;
             }
+            let until_maximum = self.0.maximum.get().map_or(Duration::MAX, |maximum| maximum.left());
             tokio::select! {
-                () = over => {}
-                () = sleep(left.min(CHECK_TIME)) => {}
+                () = changed => {}
+                () = sleep(left.min(until_maximum).min(CHECK_TIME)) => {}
             }
         }
     }
@@ -225,7 +283,7 @@ impl Lock {
     }
 
     /// Extends the lease, unless the lock is over.
-    pub(crate) fn extend(&self, end: Moment) -> bool {
+    pub(crate) fn extend_lease(&self, end: Moment) -> bool {
         let alive = !self.remaining().is_zero();
         if alive {
             let mut lease = self.lease();
@@ -236,16 +294,15 @@ impl Lock {
 
     /// Ends the lock for everybody who looks at it.
     pub(crate) fn finish(&self) {
-        self.lease().over = true;
-        self.0.over.notify_waiters();
+        self.finish_because(None);
     }
 
     /// Like [`finish`](Self::finish), with the reason that a server has given.
     pub(crate) fn finish_because(&self, ending: Option<EndCause>) {
-        if ending.is_some() {
-            self.lease().ending = ending;
-        }
-        self.finish();
+        let mut lease = self.lease();
+        (lease.over, lease.ending) = (true, ending.or(lease.ending));
+        drop(lease);
+        self.0.changed.notify_waiters();
     }
 
     pub(crate) fn stated_end(&self) -> Option<EndCause> {
@@ -264,6 +321,15 @@ impl Lock {
 
     pub(crate) fn is_kept(&self) -> bool {
         self.lease().kept
+    }
+
+    /// Keeps `close` from ending the lock under its work.
+    pub(crate) fn lead(&self) {
+        self.lease().leads = true;
+    }
+
+    pub(crate) fn leads(&self) -> bool {
+        self.lease().leads
     }
 }
 

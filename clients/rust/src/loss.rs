@@ -5,16 +5,17 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::{Lock, clock::Moment};
+use crate::{Lock, clock::Moment, error::EndCause};
 
 /// How late a timer must be before the process counts as having stood still.
 const MIN_STANDSTILL: Duration = Duration::from_millis(100);
 
-/// The values of the field `loss`. A hold has no maximum.
+/// The values of the field `loss`.
 #[derive(Clone, Copy, Default)]
 pub(crate) enum Reason {
     #[default]
     Unknown = 0,
+    Maximum = 1,
     NoAnswer = 2,
     Stalled = 3,
     Refused = 4,
@@ -31,7 +32,7 @@ impl Loss {
     pub fn describe(self) -> Option<String> {
         let seconds = self.lasted.as_secs_f64();
         match self.reason {
-            Reason::Unknown => None,
+            Reason::Unknown | Reason::Maximum => None, // `Error::ended` describes a maximum
             Reason::NoAnswer => Some(format!("no server answered for {seconds:.1} s")),
             Reason::Stalled => Some(format!("this process was paused for at least {seconds:.1} s, or a task blocked")),
             Reason::Refused => Some("the server no longer accepts the client token".into()),
@@ -105,7 +106,11 @@ impl Delay {
             return loss;
         }
         self.note_running();
-        let loss = if lock.was_ended_early() { Loss::default() } else { self.why_unrenewed(renewed_at) };
+        let loss = match lock.stated_end() {
+            Some(EndCause::Maximum { held_for, .. }) => Loss { reason: Reason::Maximum, lasted: held_for },
+            _ if lock.was_ended_early() => Loss::default(),
+            _ => self.why_unrenewed(renewed_at),
+        };
         self.loss = Some(loss);
         loss
     }

@@ -100,7 +100,7 @@ impl TicketBroker {
         }
         let result = answer.map(|confirmed| confirmed.sent);
         match &result {
-            Ok(start) if !lock.extend(start.after(Duration::from_secs(lease.into()))) => {
+            Ok(start) if !lock.extend_lease(start.after(Duration::from_secs(lease.into()))) => {
                 // A plain release must not overtake the cooldown or the cancel of a hold.
                 if !lock.is_kept() {
                     let mut release = Action::release(token, lock.trace());
@@ -264,7 +264,7 @@ async fn apply_late_answers(cluster: Arc<Cluster>, mut others: Unanswered, lock:
     while let Some((_, outcome)) = others.next(&cluster).await {
         match outcome {
             Changed::Done(confirmed) => {
-                lock.extend(confirmed.sent.after(Duration::from_secs(lease.into())));
+                lock.extend_lease(confirmed.sent.after(Duration::from_secs(lease.into())));
             }
             Changed::NotCurrent { cause } => lock.finish_because(cause),
             _ => lock.finish(),

@@ -31,6 +31,8 @@ pub(crate) struct Terms {
     pub stoppable: bool,
     /// The wait ends before the next tick, and the caller logs each error.
     pub for_scheduler: bool,
+    /// A request to stop is a clean hand-over.
+    pub is_election: bool,
     /// Shared by the copies of these terms.
     pub answer: Arc<Mutex<JobAnswer>>,
 }

@@ -5,6 +5,7 @@ mod blocker;
 mod claims;
 mod client_file;
 mod cluster;
+mod elections;
 mod extension;
 #[cfg(any(feature = "postgres", feature = "mysql", feature = "sqlite"))]
 mod fence;
@@ -16,6 +17,7 @@ mod jobs;
 mod keys;
 mod lab;
 mod losses;
+mod maximums;
 mod mismatch;
 mod mistakes;
 mod observers;
@@ -50,6 +52,7 @@ fn modules_import_only_those_before_them() {
         "intervention Pause Stop",
         "error Error ErrorKind",
         "key key_for",
+        "maximum",
         "lock Lock Token Domain",
         "config TlsMode",
         "tls",
@@ -81,6 +84,7 @@ fn modules_import_only_those_before_them() {
         "kept",
         "parent",
         "hold Hold",
+        "election",
         "job Job",
         "scheduler",
         "trace",

@@ -1,6 +1,6 @@
 use std::{fmt, ops::Deref, time::Duration};
 
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use crate::{
     Error, ErrorKind, Lock, TicketBroker, Token,
@@ -25,6 +25,9 @@ pub struct Ticket {
     pub(crate) ending: Action,
     /// How long that request is repeated in the background if it must arrive.
     pub(crate) later_time: Duration,
+    /// If set, dropping the ticket releases the lock only when this much is left of its lease, because threads of the
+    /// work may still run. `close` doesn't wait for that.
+    pub(crate) release_with_left: Option<Duration>,
 }
 
 impl Ticket {
@@ -46,7 +49,7 @@ impl Ticket {
             }
         }
         broker.held().insert(grant.token, lock.clone());
-        Self { lock, broker, armed: true, in_use: false, ending, later_time: LATER_TIME }
+        Self { lock, broker, armed: true, in_use: false, ending, later_time: LATER_TIME, release_with_left: None }
     }
 
     /// Has the grant end with a release that has this cooldown, outcome and output.
@@ -168,7 +171,15 @@ impl Ticket {
         self.armed = false;
         self.lock.finish();
         self.broker.held().remove(&self.lock.token());
-        self.broker.release_later(self.lock.shared_key().clone(), self.ending.clone(), within);
+        let (broker, key, ending) = (self.broker.clone(), self.lock.shared_key().clone(), self.ending.clone());
+        let Some(left) = self.release_with_left else {
+            return broker.release_later(key, ending, within);
+        };
+        let delay = self.lock.end().remaining().saturating_sub(left);
+        self.broker.cluster().spawn(async move {
+            sleep(delay).await;
+            broker.release_later(key, ending, within);
+        });
     }
 }
 
@@ -189,11 +200,13 @@ impl Drop for Ticket {
                     end.returned = None; // the future of a hold was dropped
                 }
                 self.note_end(end);
-            }
-            if let Action::Release { outcome: outcome @ Outcome::Interrupted, .. } = &mut self.ending
-                && std::thread::panicking()
-            {
-                *outcome = Outcome::Failed; // nobody told the work to stop
+                if let Action::Release { outcome, .. } = &mut self.ending
+                    && *outcome != Outcome::Unreported
+                    && std::thread::panicking()
+                {
+                    *outcome = Outcome::Failed; // nobody told the work to stop
+                    self.release_with_left = None;
+                }
             }
             // The end of the lease can't replace a cooldown, an outcome or a cancel. A hold's release outlasts an outage too.
             let must_arrive = !self.ending.is_plain_release() || self.is_kept();

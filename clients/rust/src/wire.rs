@@ -271,7 +271,7 @@ mod tests {
     }
 
     fn extended_vectors() -> Vec<Value> {
-        ["extension", "options", "schedule", "pause", "identity", "source", "loss", "loss_reason", "blocker"]
+        ["extension", "options", "schedule", "pause", "identity", "source", "loss", "loss_reason", "blocker", "in_time"]
             .map(|name| vectors(name).as_array().unwrap().clone())
             .concat()
     }
@@ -315,6 +315,7 @@ mod tests {
             other_holder: text(fields, "other_holder"),
             late_after: number("late_after"),
             again: number("again"),
+            reserve: number("reserve"),
             scheduled: number("scheduled"),
             no_overdue: number("no_overdue"),
             tick: number("tick"),

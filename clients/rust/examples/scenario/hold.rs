@@ -6,6 +6,7 @@ use std::{
 };
 
 use ticketing::{Error, ErrorKind, Hold, Job, Lock, TicketBroker};
+use tokio::sync::Mutex;
 
 use crate::{Dialog, Driver};
 
@@ -43,7 +44,8 @@ pub fn trace_parent() -> Option<String> {
 pub async fn run(dialog: &mut Dialog, command: &str) {
     let trace = command.split(' ').find_map(|word| word.strip_prefix("trace="));
     let ending = match TRACE.scope(trace.map(String::from), call(dialog, command)).await {
-        Ok(Ok(())) => "ok".into(),
+        Ok(Ok(Some(()))) => "ok".into(),
+        Ok(Ok(None)) => "cancelled".into(),
         Ok(Err(_)) => "failed".into(),
         Err(err) => match WORDS.iter().find(|(kind, _)| err.is(*kind)) {
             Some((ErrorKind::Lost, word)) => format!("{word} {}", err.to_string().replace('\n', " ")),
@@ -60,21 +62,29 @@ fn describe_blocker(err: &Error) -> String {
     format!(" {} {} x{name} {err}", blocker.holder_count, blocker.held_for.as_millis())
 }
 
-async fn call(dialog: &mut Dialog, command: &str) -> Result<Result<(), String>, Error> {
+/// Returns `None` if an election was shut down.
+async fn call(dialog: &mut Dialog, command: &str) -> Result<Result<Option<()>, String>, Error> {
     let mut words = command.split(' ').skip(1);
     let keys = words.next().expect("a hold has keys").split(',');
     let options: Options = words.map(|word| word.split_once('=').expect("an option has a value")).collect();
     let hold = with_options(broker(&dialog.driver, &options)?.hold(keys), &options);
 
     let is_job = ["job", "schedule", "period", "cooldown"].iter().any(|name| options.contains_key(name));
-    if options["form"] == "scheduler" {
-        job(hold, &options).run_or_skip(|locks| work(dialog, locks)).await;
-        Ok(Ok(()))
-    } else if is_job {
-        job(hold, &options).run(|locks| work(dialog, locks)).await
-    } else {
-        hold.run(|locks| work(dialog, locks)).await
+    let maximum = options.get("maximum").map_or(Duration::MAX, |value| seconds(value));
+    if options.contains_key("elect") {
+        let shutdown = dialog.shutdown.clone();
+        let dialog = &Mutex::new(dialog);
+        return hold.elect(shutdown.notified(), |lock| lead(dialog, lock, maximum)).await;
     }
+    let returned = if options["form"] == "scheduler" {
+        job(hold, &options).run_or_skip(|locks| work(dialog, locks, maximum)).await;
+        Ok(())
+    } else if is_job {
+        job(hold, &options).run(|locks| work(dialog, locks, maximum)).await?
+    } else {
+        hold.run(|locks| work(dialog, locks, maximum)).await?
+    };
+    Ok(returned.map(Some))
 }
 
 fn broker(driver: &Driver, options: &Options) -> Result<TicketBroker, Error> {
@@ -100,6 +110,7 @@ fn with_options(hold: Hold, options: &Options) -> Hold {
         ("wait", _) => hold.wait(seconds(value)),
         ("slots", _) => hold.slots(value.parse().expect("slots is a number")),
         ("shared", "true") => hold.shared(),
+        ("maximum", _) => hold.maximum(seconds(value)),
         ("minimum", _) => hold.minimum(seconds(value)),
         ("stoppable", "true") => hold.stoppable(Duration::MAX),
         _ => hold,
@@ -119,7 +130,15 @@ fn job(hold: Hold, options: &Options) -> Job {
     })
 }
 
-async fn work(dialog: &mut Dialog, locks: Vec<Lock>) -> Result<(), String> {
+async fn lead(dialog: &Mutex<&mut Dialog>, lock: Lock, maximum: Duration) -> Result<(), String> {
+    let mut dialog = dialog.lock().await;
+    if dialog.is_waiting {
+        dialog.next().await; // it was meant to end the previous work, which a loss has dropped
+    }
+    work(&mut dialog, vec![lock], maximum).await
+}
+
+async fn work(dialog: &mut Dialog, locks: Vec<Lock>, maximum: Duration) -> Result<(), String> {
     dialog.driver.locks.borrow_mut().entry(dialog.id.clone()).or_insert_with(|| locks.clone());
     let tokens: Vec<_> = locks.iter().map(|lock| lock.token().to_string()).collect();
     let tick = locks[0].tick().map(|tick| tick.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs().to_string());
@@ -133,6 +152,10 @@ async fn work(dialog: &mut Dialog, locks: Vec<Lock>) -> Result<(), String> {
             "return" | "check" => return Ok(()),
             "fail" | "timeout" => return Err(format!("the work was told: {command}")),
             "panic" => panic!("the work was told to panic"),
+            "extend" => {
+                drop(locks[0].extend(maximum));
+                dialog.say("extended");
+            }
             "await" => {
                 locks[0].stopped().await; // a loss drops this future
                 return Ok(());

@@ -16,7 +16,10 @@ use std::{
 
 use ticketing::{Lock, TicketBroker, TlsMode};
 use tokio::{
-    sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel},
+    sync::{
+        Notify,
+        mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel},
+    },
     task::{JoinHandle, LocalSet, spawn_local},
 };
 use tracing::{Event, Level, Subscriber, field::Field, subscriber::set_global_default};
@@ -52,12 +55,25 @@ struct Driver {
 struct Dialog {
     id: String,
     commands: UnboundedReceiver<String>,
+    /// The reader of the commands is waiting for one, or was dropped while it did.
+    is_waiting: bool,
+    /// Ends an election.
+    shutdown: Rc<Notify>,
     driver: Rc<Driver>,
+}
+
+/// How the command `cancel` ends a call.
+enum Cancel {
+    Abort(JoinHandle<()>),
+    ShutDown(Rc<Notify>),
 }
 
 impl Dialog {
     async fn next(&mut self) -> String {
-        self.commands.recv().await.expect("the process exits before it closes a channel")
+        self.is_waiting = true;
+        let command = self.commands.recv().await.expect("the process exits before it closes a channel");
+        self.is_waiting = false;
+        command
     }
 
     fn say(&self, result: impl Display) {
@@ -98,21 +114,36 @@ async fn main() -> Result<(), Box<dyn Error>> {
 }
 
 async fn dispatch(driver: Rc<Driver>, mut lines: UnboundedReceiver<String>) {
-    let mut tasks = HashMap::<String, (UnboundedSender<String>, Option<JoinHandle<()>>)>::new();
+    let mut tasks = HashMap::<String, (UnboundedSender<String>, Option<Cancel>)>::new();
     while let Some(line) = lines.recv().await {
         let (id, command) = line.split_once(' ').expect("each line has an ID");
-        let (sender, task) = tasks.entry(id.to_owned()).or_insert_with(|| {
+        let (sender, cancel) = tasks.entry(id.to_owned()).or_insert_with(|| {
             let (sender, commands) = unbounded_channel();
-            let dialog = Dialog { id: id.to_owned(), commands, driver: driver.clone() };
-            (sender, Some(spawn_local(serve(dialog))))
+            let shutdown = Rc::new(Notify::new());
+            let dialog = Dialog {
+                id: id.to_owned(),
+                commands,
+                is_waiting: false,
+                shutdown: shutdown.clone(),
+                driver: driver.clone(),
+            };
+            let task = spawn_local(serve(dialog));
+            let is_election = command.contains(" elect=true");
+            (sender, Some(if is_election { Cancel::ShutDown(shutdown) } else { Cancel::Abort(task) }))
         });
         if command != "cancel" {
             drop(sender.send(command.to_owned())); // its task may have ended
-        } else if let Some(task) = task.take() {
-            task.abort();
-            if task.await.is_err_and(|err| err.is_cancelled()) {
-                println!("{id} end cancelled");
+            continue;
+        }
+        match cancel.take() {
+            Some(Cancel::Abort(task)) => {
+                task.abort();
+                if task.await.is_err_and(|err| err.is_cancelled()) {
+                    println!("{id} end cancelled");
+                }
             }
+            Some(Cancel::ShutDown(shutdown)) => shutdown.notify_one(),
+            None => {}
         }
     }
 }

@@ -286,7 +286,7 @@ impl Key {
             return timeout;
         };
         let (count, held_for) = (self.holders.len() as u64, millis(grant.since.elapsed()).max(1));
-        Frame { count, held_by: &grant.acquire.caller.name, held_for, ..timeout }
+        Frame { count, held_by: &grant.acquire.caller.name, held_for, note: &grant.acquire.note, ..timeout }
     }
 
     fn has_room_for(&self, acquire: &Acquire) -> bool {

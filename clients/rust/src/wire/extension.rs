@@ -95,6 +95,7 @@ pub(crate) struct Frame<'a> {
     pub schedule: &'a str,
     pub late_after: u64,
     pub again: u64,
+    pub reserve: u64,
     pub waited: u64,
     pub trace: Option<TraceParent>,
     pub level: u64,
@@ -179,6 +180,7 @@ impl<'a> Frame<'a> {
         field(out, 19, text(self.schedule));
         field(out, 20, number(self.late_after));
         field(out, 21, number(self.again));
+        field(out, 26, number(self.reserve));
         field(out, 128, number(self.waited));
         field(out, 129, self.trace);
         field(out, 130, number(self.level));
@@ -286,6 +288,7 @@ impl<'a> Frame<'a> {
                 19 => self.schedule = text()?,
                 20 => self.late_after = number()?,
                 21 => self.again = number()?,
+                26 => self.reserve = number()?,
                 128 => self.waited = number()?,
                 129 => self.trace = Some(value.try_into().ok()?),
                 130 => self.level = number()?,
