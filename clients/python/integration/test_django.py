@@ -2,10 +2,12 @@
 
 import os
 import signal
+from concurrent import futures
 from contextlib import closing
 
 import pytest
 from applications import Application, answers, take_away
+from conftest import eventually
 from databases import Database
 
 
@@ -27,6 +29,22 @@ def test_no_deposit_is_lost(bank):
     requests = [bank.post(bank.port, path) for path in ["/deposit/1", "/deposit-in-request/1"] * 12]
     assert sorted(answer["balance"] for answer in answers(requests)) == list(range(1, 25))
     bank.assert_one_at_a_time(1, 24)
+
+
+def test_a_lock_inside_the_requests_transaction_loses_no_deposit(bank):
+    requests = [bank.post(bank.port, "/deposit-without-fence/1") for _ in range(200)]
+    assert len(answers(requests)) == bank.db.balance() == 200
+
+
+def test_the_next_holder_waits_for_the_thread_of_a_cancelled_view(bank, locks):
+    cancelled, _ = bank.hang("report", lambda: bank.post(bank.port, "/cancel/report"))
+    eventually(lambda: len(bank.calls("report")) == 2)
+    follower = bank.post(bank.port, "/follow/report")
+    pytest.raises(futures.TimeoutError, follower.result, 0.5)
+    assert locks.holders("report")
+    bank.resume("report")
+    answers([cancelled, follower])
+    assert [event for event, _ in bank.calls("report")] == ["begin", "cancelled", "end", "held"]
 
 
 def test_a_paused_holder_cannot_write_after_its_successor(bank, locks):

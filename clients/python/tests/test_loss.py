@@ -1,5 +1,6 @@
 """The release after a loss says why the lock was lost, if the library can tell."""
 
+import json
 from collections.abc import Callable
 from typing import Any
 
@@ -107,3 +108,21 @@ def test_the_reason_is_what_took_most_of_the_time(
         monkeypatch.setattr(_loss, "now", lambda end=end: end)
         pulse.beat(1000)
     assert _loss.explain_expiry(pulse, due=10, end=20, unanswered_since=unanswered_since) == expected
+
+
+def test_each_key_that_the_server_has_refused_is_given_up(proxy: Proxy, key: str, suspend: Suspend) -> None:
+    refused = {"code": "not_current", "message": "it began a grace period after a crash", "grace_period": True}
+
+    def refuse_two(send: Any) -> tuple[int, bytes]:
+        results = [{"valid_ms": LEASE * 1000} if "kept" in lock["key"] else refused for lock in send.body["locks"]]
+        return 200, json.dumps({"results": results}).encode()
+
+    proxy.always["renew"] = refuse_two
+    keys = [f"{key}/{name}" for name in ("first", "second", "kept")]
+    with pytest.raises(tl.LockLost, match="grace period"), proxy.locks.hold(keys, lease=LEASE, job=True) as lock:
+        eventually(lambda: len(lock._lease.renewing) == 3)
+        suspend(30)  # until a renewal is due
+        eventually(lambda: len(lock._lease._revoked) == 2)
+    releases = {body["key"]: headers for op, body, headers in proxy.requests if op == "release"}
+    assert [releases[key]["Ticketing-Gave-Up"] for key in keys] == ["true", "true", None]
+    assert not any(headers["Ticketing-In-Time"] for headers in releases.values())

@@ -36,6 +36,20 @@ def test_a_success_is_reported_for_longer_than_other_releases(proxy, key, monkey
     assert proxy.locks.hold(key, wait=0, **options).or_skip(pytest.fail)() is None
 
 
+@pytest.mark.parametrize("name", ["cooldown", "minimum"])
+def test_a_rest_below_a_second_is_no_guard(locks, name):
+    error = pytest.raises(ValueError, locks.hold("a", **{name: 0.06}).for_scheduler, list)
+    error.match(f"invalid {name} 0.06: use 1 to 604800 seconds")
+    for guard in [{"once_per": "day"}, {"every_call": True}, {"minimum" if name == "cooldown" else "cooldown": 1}]:
+        assert locks.hold("a", **{name: 0.06}, **guard).for_scheduler(list)
+
+
+def test_a_late_success_is_confirmed_but_starts_no_cooldown(proxy, key):
+    proxy.always["release"] = lambda send: (200, b'{"released": true, "late": true}')
+    assert proxy.locks.hold(key, once_per="week")(list)() == []
+    pytest.raises(Unconfirmed, proxy.locks.hold(key + "/2", cooldown=60)(list)).match("no cooldown has started")
+
+
 def test_a_late_report_does_not_prolong_its_cooldown(proxy, key, monkeypatch):
     def take_ten_minutes(send):
         clock = _claim.now

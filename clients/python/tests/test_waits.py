@@ -267,3 +267,19 @@ def test_unanswered_attempt_is_cancelled_after_held(locks, proxy, key):
             pass
         eventually(lambda: proxy.sent("cancel"))
     assert proxy.sent("cancel")[0]["claim"] == proxy.sent("acquire")[0]["claim"]
+
+
+@pytest.mark.parametrize("fake", ["", "fake"])
+def test_an_async_hold_ends_while_the_loops_clock_is_frozen(server, key, fake):
+    code = """if True:
+        import asyncio, contextlib, sys, time, ticketing_locks.testing
+
+        @ticketing_locks.Locks().hold(sys.argv[1])
+        async def work():
+            ticketing_locks._threads.Thread("slow to end", lambda: time.sleep(0.01), is_brief=True).start()
+
+        time.monotonic = lambda: 1000.0  # as under freezegun
+        with ticketing_locks.testing.FakeServer() if sys.argv[2] else contextlib.nullcontext():
+            asyncio.run(work())
+        print("ended")"""
+    assert run_python(server, code, key, fake) == "ended\n"

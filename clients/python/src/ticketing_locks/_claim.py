@@ -12,6 +12,7 @@ from datetime import datetime, timezone
 from functools import partial
 from typing import Any
 
+from . import _exit
 from ._answer import MALFORMED, MAY_HOLD, NODE_FAILURES, TEMPORARY, Answer
 from ._batch import Batch
 from ._collector import Collector, collector_of_turn
@@ -60,6 +61,7 @@ TRY_ADVICE = (
 )
 
 NOT_SENT = "the request was never sent, because too many of this client's calls were already in progress"
+NO_COOLDOWN = "the job's success was recorded only after its lease had ended, so no cooldown has started"
 
 # Parts of the lease. The keeper looks whether the renewer is stuck when a renewal is this late, and then again.
 FIRST_LOOK_PART, NEXT_LOOK_PART = 1 / 3, 1 / 6
@@ -131,6 +133,29 @@ class Claim(Driver):
     @property
     def awaits_turn(self) -> bool:
         return self._is_crowded and self.awaits_thread
+
+    @property
+    def lacks_cooldown(self) -> bool:
+        """Whether the server has recorded the success, but too late for the cooldown that it should have started."""
+        return bool(self._options.cooldown and self.release and self.release.body.get("late"))
+
+    def _end(self) -> None:
+        super()._end()
+        if self._options.is_job:
+            _exit.remove_duty(self.prepare_exit)
+
+    def prepare_exit(self) -> None:
+        """Warn of a job that is still running, and wait for the report of a success while the lease lasts."""
+        lease = self._lease
+        if not (lease.over() or lease.is_left):
+            log.warning("lock %r: the program exits inside the job, which may run again: let it end first", self.key)
+        is_success = lease.ended and lease.ending.succeeded and not lease.lost_key
+        left = lease.left(self.key)
+        if not (is_success and self.running and left > 0) or _exit.is_interrupted():
+            return
+        log.warning("lock %r: waiting up to %.0f s for a server to record the success before exiting", self.key, left)
+        self.hand_over()
+        lease.wait(lambda: not self.running, left)
 
     # The caller's steps.
 
@@ -372,7 +397,7 @@ class Claim(Driver):
 
     def _renew_in_keeper(self, grant: Grant) -> None:
         if not self._keepers_renewal:
-            self._keepers_renewal = Sender(self._transport, self._caller.name), self._new_renewal(grant)
+            self._keepers_renewal = Sender(self._transport, self._caller.name), self.new_renewal(grant)
         sender, renewal = self._keepers_renewal
         if renewal.is_over() or now() < renewal.send_at:
             return
@@ -496,6 +521,8 @@ class Claim(Driver):
             elif self.grant and self.accepted:
                 lease.wait(lambda: not lease.watchers, CALLBACK_WAIT)
                 self.release = self._release(self.grant)
+                if self.lacks_cooldown:
+                    log.warning("lock %r: %s", self.key, NO_COOLDOWN)
                 if lease.is_handle and self.release.code == "not_current":
                     lease.log_handle_loss(self.key, self.release.message)
             elif self._may_hold or self._acquiring.posted:
@@ -713,21 +740,20 @@ class Claim(Driver):
 
     # Renew.
 
-    def _new_renewal(self, grant: Grant) -> Renewal:
+    def new_renewal(self, grant: Grant) -> Renewal:
         return Renewal(self.key, grant.token, self._lease, self._caller.source, self._caller.trace, self._note_stop)
 
     def _start_renewals(self, grant: Grant) -> None:
-        renewal = self._new_renewal(grant)
+        renewal = self.new_renewal(grant)
         self._renewing = start_renewing(self._transport, self._caller.name, self._keeper, renewal), renewal
-        self._lease.listeners.append(self._note_change)
+        self._lease.renewing[self.key] = self._note_change
 
     def _stop_renewals(self) -> None:
         if not self._renewing or self._lease.inherited():
             return
         renewer, renewal = self._renewing
         renewer.remove(renewal)
-        with suppress(ValueError):  # a signal has interrupted an earlier call
-            self._lease.listeners.remove(self._note_change)
+        self._lease.renewing.pop(self.key, None)
         self._renewing = None
 
     def _next_look(self) -> float:
@@ -759,7 +785,7 @@ class Claim(Driver):
     def _final_request(self, op: str) -> Request:
         request = self._transport.request(op, headers=self._caller.trace)
         if op == "release":
-            request.fresh_headers = partial(_release_headers, self._lease, self.key)
+            request.fresh_headers = partial(_release_headers, self._lease, self.key, self._options.is_job)
         return request
 
     def _release_fields(self, grant: Grant) -> dict[str, Any]:
@@ -815,6 +841,7 @@ class Claim(Driver):
                     break
                 unanswered |= answer.code == "unknown" and not request.was_held_back
                 self._lease.obstacle = answer.message
+                self._lease.notify()  # a task's timer for the end of its wait stands still under freezegun
                 time.sleep(request.pause(1))
                 if "cooldown" in fields:
                     fields["cooldown"] = millis(_rest_of(self._options.cooldown, now() - began))
@@ -843,15 +870,15 @@ def _ending_fields(lease: Lease, key: str) -> dict[str, Any]:
     fields: dict[str, Any] = {"errored": True} if lease.ending.errored else {}
     if lease.returned_at is not None:
         idle = time.monotonic() - lease.returned_at
-        if key in lease.given_up or idle >= MIN_IDLE:
+        if lease.gave_up(key) or idle >= MIN_IDLE:
             fields["idle_ms"] = max(1, int(idle * 1000))
     return fields
 
 
-def _release_headers(lease: Lease, key: str) -> Headers:
+def _release_headers(lease: Lease, key: str, is_job: bool) -> Headers:
     """Return the `_ending_fields` as a single release has them, and the report of a loss."""
     headers, fields = {}, _ending_fields(lease, key)
-    gave_up = key in lease.given_up
+    gave_up = lease.gave_up(key)
     if "errored" in fields:
         headers["Ticketing-Errored"] = "true"
     if gave_up:
@@ -862,6 +889,8 @@ def _release_headers(lease: Lease, key: str) -> Headers:
             headers["Ticketing-Loss-Ms"] = str(max(1, round(lease.cause.seconds * 1000)))
     if "idle_ms" in fields:
         headers["Ticketing-Idle-Ms"] = str(fields["idle_ms"])
+        if is_job and not lease.lost_key:
+            headers["Ticketing-In-Time"] = "true"
     return headers
 
 

@@ -40,7 +40,8 @@ class Locks:
 
     Args:
         urls: The URL of one server's HTTP API, or the URLs of the nodes of one cluster. The default is TICKETING_URL,
-            or else http://127.0.0.1:5227.
+            or else http://127.0.0.1:5227. If a client file for another server is installed on this host, calls raise
+            ValueError instead of using that address.
         client_file: The path of a client file (client.json), which has the servers' URLs, their CA certificate and a
             client token. You can't combine it with `urls`, `token`, `token_file`, `ca`, `client_cert` or `client_key`.
             Unless you pass `urls`, the default is TICKETING_CLIENT_FILE.
@@ -103,7 +104,7 @@ class Locks:
         arguments = self._arguments.copy()
         if config.client_file:
             arguments["client_file"] = config.client_file
-        else:
+        elif not config.other_servers:
             arguments["urls"] = [url.geturl() for url in config.urls]
         return functools.partial(type(self), **arguments, name=self._name, traceparent=self._traceparent), ()
 
@@ -138,8 +139,13 @@ class Locks:
         the end. If the lock was lost in the meantime, the end of the block raises `LockLost`. Python can't interrupt a
         thread, so call `lock.check()` regularly in a long `with` block. A lost lock cancels an `async with` block.
 
-        If a timeout or a cancellation has ended the block's wait for `asyncio.to_thread`, the block ends at once, but
-        the lock stays held until that thread's function returns.
+        In three cases, the block ends at once, but the lock stays held:
+
+        - A timeout or a cancellation has ended the block's wait for a thread or a process pool, as with
+          `asyncio.to_thread`, `run_in_executor`, `sync_to_async` or AnyIO. The lock lasts until that call returns.
+        - A `with` block leaves an exclusive lock that isn't a job inside a transaction of Django. The lock lasts until
+          that transaction ends or asks for another lock, but at most for one more lease.
+        - The program exits from inside a job, and threads that were started during the job are still running.
 
         All durations are seconds or `timedelta` objects.
 
@@ -290,7 +296,10 @@ class Locks:
         return Observer(self._transport(), checked_key(key))
 
     def _transport(self) -> Transport:
-        return fakes[-1](self._real.config) if fakes else self._real
+        if fakes:
+            return fakes[-1](self._real.config)
+        self._real.config.check_server()  # not sooner, because a test may create its client before its fake
+        return self._real
 
     def _new_tenure(self, options: Options, keys: Sequence[str], source: Source) -> Tenure:
         options.check_keys(keys)

@@ -11,6 +11,7 @@ from urllib.parse import SplitResult, urlsplit
 
 from ._client_file import ClientFile, read_client_file
 from ._input import File, parse_duration, read_text, token_hint, trim, variable
+from ._installed import files_of_other_servers
 from ._tls import ClientFileTls, Tls, file_version
 from ._values import Duration, seconds
 
@@ -71,6 +72,17 @@ class Config:
         else:
             self.source = _FromSettings(urls, token, token_file, ca, client_cert, client_key)
         self.client_file = path and os.path.abspath(path)
+        is_named = path or urls is not None or variable("TICKETING_URL")
+        self.other_servers = [] if is_named else files_of_other_servers()  # their client files
+
+    def check_server(self) -> None:
+        """Raise ValueError if the default address may be the wrong server."""
+        if self.other_servers:
+            raise ValueError(
+                "no server is named, and a client file for another server is installed: "
+                f"set {CLIENT_FILE} to {' or '.join(self.other_servers)} to use that server, "
+                f"or TICKETING_URL to http://{DEFAULT_ADDRESS} to use the one on this machine"
+            )
 
     @property
     def urls(self) -> list[SplitResult]:

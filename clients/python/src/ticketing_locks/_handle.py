@@ -4,6 +4,7 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from . import _kept
 from ._errors import LockLost
 from ._lock import Lock
 from ._options import maximum_seconds
@@ -28,6 +29,7 @@ class Handle(Lock):
         super().__init__(lock._work, lock.key)
         self._tenure = tenure
         self._released = threading.Lock()
+        self._mutex = threading.RLock()  # only in plain with blocks, which a signal can't leave locked
 
     def __enter__(self) -> "Handle":
         return self
@@ -42,7 +44,7 @@ class Handle(Lock):
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         if isinstance(error, GeneratorExit):  # a coroutine that is being closed can't wait
             self._end_work()
-            self._tenure.end()
+            self._tenure.end_unless_postponed()
             return
         with _keeping(error):
             await self.release_async()
@@ -59,14 +61,15 @@ class Handle(Lock):
         """
         limit = maximum_seconds(maximum)
         self._lease.warn_if_inherited(self.key)
-        return self._lease.restart_maximum(limit)
+        return not self._work.ending and self._lease.restart_maximum(limit)
 
     def release(self) -> None:
         """Release the lock, and raise `LockLost` if it was lost in the meantime. Further calls do nothing.
 
-        During an outage, the call returns after 5 seconds, and the library keeps trying in the background.
+        During an outage, the call returns after 5 seconds, and the library keeps trying in the background. Inside a
+        transaction of Django, an exclusive lock stays held as it does after the block of a `hold`.
         """
-        is_first = self._end_work()
+        is_first = self._end_work(may_keep=True)
         if is_first:
             self._tenure.finish()
             self._tenure.check_result()
@@ -78,11 +81,19 @@ class Handle(Lock):
             await self._tenure.finish_async()
             self._tenure.check_result()
 
-    def _end_work(self) -> bool:
-        """Report whether this is the first release."""
-        self._tenure.end_work(SUCCEEDED)  # first, so that the release follows even if a signal interrupts the rest
+    def _end_work(self, may_keep: bool = False) -> bool:
+        """Report whether the caller must now release the lock."""
         self._lease.warn_if_inherited(self.key)
-        is_first = self._released.acquire(blocking=False)
+        if self._lease.inherited():  # the fork may have left the mutex locked
+            return False
+        with self._mutex:
+            try:
+                if may_keep and not self._tenure.has_ended:
+                    _kept.keep(self._tenure, SUCCEEDED)
+            finally:  # so that the release follows even if a signal interrupts the rest
+                if not self._tenure.is_postponed:
+                    self._tenure.end_work(SUCCEEDED)
+        is_first = self._released.acquire(blocking=False) and not self._tenure.is_postponed
         if is_first and self._lease.is_lost_handle():
             self._lease.log_handle_loss(self._lease.lost_key, self._lease.loss())
             self._tenure.start_late_releases()
@@ -102,7 +113,8 @@ def _keeping(error: BaseException | None) -> Iterator[None]:
 
 def acquire_handle(tenure: Tenure) -> Handle:
     try:
-        lock = tenure.acquire()
+        _kept.take_back(tenure, in_task=False)
+        lock = tenure.lock or tenure.acquire()
         tenure.prepare_fork()
         return Handle(tenure, lock)
     except BaseException:
@@ -112,7 +124,8 @@ def acquire_handle(tenure: Tenure) -> Handle:
 
 async def acquire_handle_async(tenure: Tenure) -> Handle:
     try:
-        return Handle(tenure, await tenure.acquire_async())
+        _kept.take_back(tenure, in_task=True)
+        return Handle(tenure, tenure.lock or await tenure.acquire_async())
     except GeneratorExit:  # a coroutine that is being closed can't wait
         tenure.end()
         raise

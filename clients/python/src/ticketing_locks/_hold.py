@@ -10,14 +10,16 @@ from collections.abc import Callable, Coroutine, Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, cast, overload
 
-from . import _abandoned, _generators, _nesting
+from . import _abandoned, _exit, _generators, _kept, _nesting
 from ._calls import KeyFunction, check_complete, keys_of_call, with_arguments
 from ._errors import AlreadyDone, Error, Held, LockLost, Paused, Stopped
 from ._lock import Lock
 from ._options import Options
+from ._outcome import Ending
 from ._source import Source
 from ._stopper import Stopper
 from ._tenure import Tenure
+from ._threads import is_main_thread
 
 log = logging.getLogger("ticketing_locks")
 
@@ -82,23 +84,59 @@ class Hold:
         if error is None or isinstance(error, Exception):
             check(error)
 
+    def _begin_block(self) -> None:
+        if self._tenure.task_id:
+            _abandoned.watch_calls()
+        can_exit_in_job = self._options.is_job and is_main_thread()
+        self._earlier_threads = _exit.program_threads() if can_exit_in_job else None
+        self._entry = _nesting.enter(self._tenure)
+
+    def _outlast_block(self, ending: Ending, error: BaseException | None) -> bool:
+        """Report whether the lock stays held for work that the block has left running."""
+        tenure = self._tenure
+        if tenure.lease.inherited():
+            return False
+        ends = _abandoned.running_calls(tenure, ending.broken_off) if tenure.task_id else []
+        event = "a cancelled call in a thread or process has returned"
+        is_exit = isinstance(error, SystemExit | KeyboardInterrupt) and not ending.succeeded
+        if is_exit and self._earlier_threads is not None:
+            threads = _exit.program_threads() - self._earlier_threads
+            if threads:
+                ends.append(_exit.end_of_threads(threads, patience=tenure.lease.length))
+                event = f"the job's threads have ended: {', '.join(sorted(thread.name for thread in threads))}"
+        if ends:
+            tenure.finish_after(ends, ending)
+            log.warning("lock %r stays held until %s", tenure.keys[0], event)
+        return bool(ends)
+
     def __enter__(self) -> Lock:
         tenure = self._prepare()
         if (statement := self._exits.get(threading.get_ident())) and statement():
             # Not when the interpreter exits: a daemon thread may still be working then.
-            weakref.finalize(statement(), tenure.end).atexit = False
+            weakref.finalize(statement(), tenure.end_unless_postponed).atexit = False
         try:
-            lock = tenure.acquire(*_nesting.check(tenure, blocks_thread=True))
-            self._entry = _nesting.enter(tenure)
+            tokens = _nesting.check(tenure, blocks_thread=True)
+            _kept.take_back(tenure, in_task=bool(tenure.task_id))
+            lock = tenure.lock or tenure.acquire(*tokens)
+            self._begin_block()
             return lock
         except BaseException:
             tenure.finish()
             raise
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        _nesting.leave(self._tenure, self._entry, error)
-        self._tenure.finish(self._tenure.ending(error))
-        self._report(error, self._tenure.check_result)
+        try:
+            _nesting.leave(self._tenure, self._entry, error)
+            ending = self._tenure.ending(error)
+            is_postponed = self._outlast_block(ending, error) or _kept.keep(self._tenure, ending)
+        except BaseException:  # from a signal handler; the lock would be renewed for ever
+            self._tenure.end_unless_postponed()
+            raise
+        if is_postponed:
+            self._report(error, functools.partial(self._tenure.check_work, ending))
+        else:
+            self._tenure.finish(ending)
+            self._report(error, self._tenure.check_result)
 
     if not TYPE_CHECKING:
         __exit__ = _WatchedExit(__exit__)
@@ -106,9 +144,11 @@ class Hold:
     async def __aenter__(self) -> Lock:
         tenure, generator = self._prepare(), _generators.owning_generator(sys._getframe(1))
         try:
-            lock = await tenure.acquire_async(*_nesting.check(tenure, blocks_thread=False))
+            tokens = _nesting.check(tenure, blocks_thread=False)
+            _kept.take_back(tenure, in_task=True)
+            lock = tenure.lock or await tenure.acquire_async(*tokens)
             self._stopper = Stopper(tenure.lease, lock, generator)
-            self._entry = _nesting.enter(tenure)
+            self._begin_block()
             return lock
         except GeneratorExit:  # a coroutine that is being closed can't wait
             tenure.end()
@@ -121,17 +161,15 @@ class Hold:
         try:
             _nesting.leave(self._tenure, self._entry, error)
             ending = self._tenure.ending(error, self._stopper.told_to_stop())
-            calls = _abandoned.running_calls(lambda context: _nesting.is_inside(context, self._tenure))
-            if calls:
-                self._tenure.finish_after(calls, ending)
-            else:
+            is_postponed = self._outlast_block(ending, error)
+            if not is_postponed:
                 self._tenure.end_work(ending)
         except BaseException:  # from a signal handler; the lock would be renewed for ever
-            self._tenure.end()
+            self._tenure.end_unless_postponed()
             raise
         error = self._stopper.close(error)
-        if calls:
-            self._report(error, lambda error: self._tenure.check_work(ending, error))
+        if is_postponed:
+            self._report(error, functools.partial(self._tenure.check_work, ending))
         elif isinstance(error, GeneratorExit):
             self._tenure.end()
         else:

@@ -1,6 +1,7 @@
 """The state that the work of one hold shares with the threads that renew its keys."""
 
 import asyncio
+import heapq
 import logging
 import math
 import os
@@ -71,24 +72,26 @@ class Lease:
         self.lost_key = ""
         self.cause: Cause | None = None  # of the loss, if the library knows it
         self.pulse: Pulse | None = None  # of its claims' keeper
-        self.given_up: tuple[str, ...] = ()  # the keys that were lost when the work ended
         self.returned_at: float | None = None  # by time.monotonic; None while any part of the work may still run
         self.stop: Stop | None = None  # it ends neither the lock nor its renewals
         self.stop_seen = False  # the work knows of the stop, so it may be incomplete although it returns
         self.watchers: list[object] = []  # callbacks that must get their turn before the release
         self._ends: dict[str, float] = {}  # of the granted keys
+        self._by_end: list[tuple[float, str]] = []  # a heap of the same; only its top is always up to date
         self._unanswered_since: dict[str, float] = {}  # the keys whose latest renewals have found no service
         self._refusal: Answer | None = None  # the latest since a renewal has succeeded
         self._granted_at = math.inf
         self._maximum_at = math.inf  # of a handle
         self._first_end = math.inf  # the earliest of these times
         self._loss = ""
-        self._revoked: tuple[str, ...] = ()  # the keys that no renewal can keep
+        self._revoked: set[str] = set()  # the keys that no renewal can keep
+        self._run_out: set[str] = set()  # the keys of a lost hold whose time was up when the work ended
         self._is_loss_logged = False
         self._pid = os.getpid()
         self._warned_in: dict[int, object] = {}  # the forked processes that have used the handle
         self._mutex = threading.RLock()
         self.listeners: list[Callable[[], object]] = []
+        self.renewing: dict[str, Callable[[], None]] = {}  # for each key, called only if its renewals may have to end
 
     @property
     def process(self) -> int:
@@ -179,9 +182,23 @@ class Lease:
             if self.over():
                 return False
             self._maximum_at = now() + maximum
-            self._first_end = min(self._maximum_at, *self._ends.values())
-        self.notify()
+            self._find_first_end()
+        self._announce()
         return True
+
+    def _find_first_end(self) -> None:
+        end, key = self._by_end[0]
+        while end != self._ends[key]:
+            heapq.heapreplace(self._by_end, (self._ends[key], key))
+            end, key = self._by_end[0]
+        self._first_end = min(self._maximum_at, end)
+
+    def set_aside(self) -> bool:
+        """Keep the lock without a handle or a maximum. Report False, and change nothing, if it has already ended."""
+        with self._mutex:
+            is_held = self.restart_maximum(math.inf)
+            self.is_handle &= not is_held
+        return is_held
 
     def is_lost_handle(self) -> bool:
         return self.is_handle and not self.inherited() and bool(self.loss())
@@ -229,24 +246,25 @@ class Lease:
                 self._note_expiry()
             if key not in self._ends:
                 self._ends[key], self._granted_at = end, min(self._granted_at, clock)
+                heapq.heappush(self._by_end, (end, key))
             elif self._ends[key] > clock:
                 self._ends[key] = max(self._ends[key], end)
                 self._unanswered_since.pop(key, None)
             else:
                 return
             self.obstacle, self._refusal = "", None
-            self._first_end = min(self._maximum_at, *self._ends.values())
+            self._find_first_end()
 
     def lose(self, key: str, reason: str, cause: Cause | None = None) -> None:
         with self._mutex:
             if not self._loss and not self.ended:
                 self.lost_key, self.cause, self._loss = key, cause, reason
-                self.notify()
+                self._announce()
 
     def revoke(self, key: str, reason: str) -> None:
         """Lose a key, and end its renewals. If the lease has run out before, that stays the reason."""
         with self._mutex:
-            self._revoked += (key,)
+            self._revoked.add(key)
             self._note_expiry()
             self.lose(key, reason)
 
@@ -265,16 +283,24 @@ class Lease:
             if not self.ended:
                 self.ending = ending
                 self.returned_at = None if ending.broken_off else time.monotonic()
-                self.given_up = self._lost_keys()
+                self._run_out = self._keys_without_time() if self.lost_key else set()
             self.ended = True
-        self.notify()
+        self._announce()
 
-    def _lost_keys(self) -> tuple[str, ...]:
+    def _keys_without_time(self) -> set[str]:
+        return {key for key in self._ends if self._loss == AT_MAXIMUM or self.left(key) <= 0}
+
+    def gave_up(self, key: str) -> bool:
+        """Report whether the work has lost a key. The refusals of a hold's keys can arrive after its work has ended."""
         if not self.lost_key or self._loss == SHUT_DOWN:
-            return ()
-        if self._loss == AT_MAXIMUM:
-            return tuple(self._ends)
-        return tuple(key for key in self._ends if key == self.lost_key or self.left(key) <= 0)
+            return False
+        return key == self.lost_key or key in self._revoked or key in self._run_out
+
+    def _announce(self) -> None:
+        """Like `notify`, but also for the claims that are being renewed, of which there can be thousands."""
+        for look_again in self.renewing.copy().values():
+            look_again()
+        self.notify()
 
     def notify(self) -> None:
         for listener in self.listeners.copy():

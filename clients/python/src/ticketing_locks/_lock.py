@@ -37,6 +37,14 @@ class Work:
     grants: dict[str, Grant]
     is_job: bool
     reported: Ending | None = None
+    ending: Ending | None = None  # set if the work has ended, but a transaction keeps its lock
+
+    def must_stop(self) -> bool:
+        return self.ending is not None or self.lease.must_stop()
+
+    def known_end(self) -> str:
+        """Return why the work no longer has the lock, or "" (see Lease.known_end)."""
+        return "its block has ended, or its handle was released" if self.ending else self.lease.known_end()
 
 
 class Lock:
@@ -80,18 +88,20 @@ class Lock:
     def remaining(self) -> float:
         """How many seconds the lock will last if it isn't renewed again. It is 0 once the lock is lost or released."""
         self._lease.warn_if_inherited(self.key)
-        return 0 if self._lease.over() else max(0, self._lease.left())
+        return 0 if self._work.ending or self._lease.over() else max(0, self._lease.left())
 
     @property
     def stopped(self) -> Stop | None:
         """An admin's request to stop the work, or None. The lock stays held until the block ends."""
         self._lease.warn_if_inherited(self.key)
+        if self._work.ending:
+            return self._lease.stop if self._work.ending.stopped else None
         return self._lease.see_stop()
 
     @property
     def ended(self) -> bool:
         """True if the lock is lost or released, or an admin has asked the work to stop. All work must then end."""
-        return bool(self.stopped) or self._lease.must_stop()
+        return bool(self.stopped) or self._work.must_stop()
 
     @property
     def lost(self) -> bool:
@@ -100,6 +110,8 @@ class Lock:
         A block is cut off by an admin's stop, a cancellation, an interrupt or a timeout. Unlike `ended`, this property
         stays false after a block that finishes normally.
         """
+        if self._work.ending:
+            return self._work.ending.broken_off
         broken_off = self._lease.ending.broken_off if self._lease.ended else bool(self.stopped)
         return broken_off or self._lease.is_left or bool(self._lease.loss())
 
@@ -111,13 +123,13 @@ class Lock:
         stop = self.stopped
         if stop and not self._lease.loss():
             raise stop_error(stop)
-        if self._lease.over() or self._lease.is_left:
-            raise LockLost(self._lease.lost_key or self.key, f"lost: {self._lease.loss() or self._lease.known_end()}")
+        if self._lease.over() or self._lease.is_left or self._work.ending:
+            raise LockLost(self._lease.lost_key or self.key, f"lost: {self._lease.loss() or self._work.known_end()}")
 
     def sleep(self, duration: Duration) -> None:
         """Sleep like `time.sleep`, but raise `LockLost` or `Stopped` as soon as the work must end."""
         # Hundreds of polling threads would starve the renewals. Only the main thread polls, for its signal handlers.
-        self._lease.wait(self._lease.must_stop, seconds("duration", duration, 0, math.inf), is_main_thread)
+        self._lease.wait(self._work.must_stop, seconds("duration", duration, 0, math.inf), is_main_thread)
         self.check()
 
     def on_end(self, callback: Callable[[], object]) -> None:
@@ -130,7 +142,7 @@ class Lock:
 
         def watch() -> None:
             try:
-                lease.wait(lease.must_stop)
+                lease.wait(self._work.must_stop)
                 lease.see_stop()
                 is_parents = lease.is_handle and os.getpid() != process  # under gevent, this thread survives a fork
                 if not is_parents:

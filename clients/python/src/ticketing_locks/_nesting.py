@@ -22,9 +22,10 @@ _entered: ContextVar[tuple[Tenure, ...]] = ContextVar("ticketing_locks", default
 _on_loop: weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, set[weakref.ref[Tenure]]] = weakref.WeakKeyDictionary()
 
 
-def _enclosing() -> list[Tenure]:
+def enclosing() -> list[Tenure]:
+    """Return the holds whose blocks the caller is in, or was started in."""
     entered = _entered.get()
-    return [tenure for tenure in entered if not tenure.lease.ended] if entered else []
+    return [tenure for tenure in entered if not tenure.has_ended] if entered else []
 
 
 def current_lock() -> Lock:
@@ -35,7 +36,7 @@ def current_lock() -> Lock:
     for tenure in reversed(_entered.get()):
         if tenure.left_context:  # the lock of an outer block would tell this work that it may go on
             raise LookupError(f"this thread or task was started under the lock {tenure.keys[0]!r}, which has ended")
-        if tenure.lock and not tenure.lease.ended:
+        if tenure.lock and not tenure.has_ended:
             return tenure.lock
     raise LookupError(
         "this thread or task holds no lock; a new thread, or the endpoint of a def dependency, doesn't inherit one: "
@@ -49,7 +50,7 @@ def is_inside(context: Context, tenure: Tenure) -> bool:
 
 
 def enter(tenure: Tenure) -> Entry:
-    return _entered.set((*_enclosing(), tenure))
+    return _entered.set((*enclosing(), tenure))
 
 
 def leave(tenure: Tenure, entry: Entry, error: BaseException | None) -> None:
@@ -80,7 +81,7 @@ def check(tenure: Tenure, blocks_thread: bool) -> tuple[list[int], list[int]]:
         _check_loop(tenure, loop, blocks_thread)
     holding = _tokens_of_run()
     ancestors = holding.copy()
-    for outer in _enclosing():
+    for outer in enclosing():
         if outer.options.stop_breaks_off and not outer.lease.stop_seen:  # work that knows may need locks to clean up
             tenure.outer_leases.append(outer.lease)
         if not outer.lock or not outer.transport.shares_servers(tenure.transport):

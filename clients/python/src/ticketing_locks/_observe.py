@@ -6,6 +6,7 @@ import dataclasses
 import random
 import time
 from collections.abc import AsyncIterator, Iterator
+from contextvars import Context
 from dataclasses import dataclass
 from functools import partial
 from typing import Any
@@ -90,7 +91,7 @@ class Observer:
                 # A thread of its own: a wait can be endless, and would block the event loop's pool.
                 result: concurrent.futures.Future[Observation | None] = concurrent.futures.Future()
                 Thread(f"observe {self._key}", partial(fetch, result)).start()
-                state = await asyncio.wrap_future(result)
+                state = await Context().run(asyncio.wrap_future, result)  # no work that an enclosing hold awaits
                 assert state
                 yield state
         finally:

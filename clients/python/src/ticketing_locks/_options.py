@@ -8,12 +8,13 @@ from functools import lru_cache
 from typing import Any
 
 from ._gap import shortest_gap
-from ._input import trim, variable
+from ._input import parse_duration, trim, variable
 from ._values import DAY, MAX_REMEMBERED, Duration, local_zone, millis, seconds
 
 # In seconds.
 DEFAULT_LEASE = 15
 MAX_JOB_LEASE = 120  # the longest default; it outlasts an ordinary reboot of a single server
+MIN_GUARD = 1  # a shorter cooldown or minimum keeps no other host from repeating a run
 
 LEASES_IN_INTERVAL = 4  # leaves most of a job's interval to the host that takes over from a dead one
 MAX_NOTE = 256
@@ -39,14 +40,22 @@ class Options:
 
     def of_scheduler(self) -> "Options":
         """Return the options for `for_scheduler`, which must keep other hosts from repeating a run."""
-        has_rest = self.cooldown or "minimum" in self.fields
-        if not (self.periodic or has_rest or self.every_call):
-            raise ValueError(
-                "every host would run this job: pass schedule, once_per, cooldown or minimum, "
-                "or every_call=True if you want that"
-            )
+        rests = {"cooldown": self.cooldown, "minimum": parse_duration("minimum", self.fields.get("minimum", "0s"))}
+        longest = max(rests, key=rests.__getitem__)
+        has_rest = rests[longest] > 0
+        if not (self.periodic or self.every_call):
+            if not has_rest:
+                raise ValueError(
+                    "every host would run this job: pass schedule, once_per, cooldown or minimum, "
+                    "or every_call=True if you want that"
+                )
+            seconds(longest, rests[longest], MIN_GUARD, 7 * DAY)
         would_outwait_rest = has_rest and not self.periodic and self.wait == math.inf
         return replace(self, for_scheduler=True, wait=0 if would_outwait_rest else self.wait)
+
+    def asks_for_same(self, other: "Options") -> bool:
+        """Report whether two requests differ at most in their waits."""
+        return vars(replace(self, wait=other.wait)) == vars(other)
 
     def due_at(self, scheduled_at: datetime) -> "Options":
         return replace(self, fields=self.fields | due_fields(scheduled_at))

@@ -36,7 +36,7 @@ class Stopper:
         self._loop = loop = asyncio.get_running_loop()
         task = asyncio.current_task(loop)
         assert task
-        self._task, self._earlier_cancels = task, _cancels(task)
+        self._task, self._earlier_cancels = task, cancels(task)
         self._has_stopped = self._cancelled = False
         self._timer: asyncio.TimerHandle | None = None
 
@@ -70,13 +70,13 @@ class Stopper:
             if not inside:
                 _generators.raise_on_resume(self._generator, self._lock.check)
                 return
-            self._task, self._earlier_cancels = inside, _cancels(inside)
+            self._task, self._earlier_cancels = inside, cancels(inside)
         self._lease.see_stop()
         self._cancelled = self._task.cancel()
 
     def told_to_stop(self) -> bool:
         """Report whether somebody has cancelled the block's task."""
-        return not self._generator and _cancels(self._task) > self._earlier_cancels
+        return not self._generator and cancels(self._task) > self._earlier_cancels
 
     def close(self, error: BaseException | None) -> BaseException | None:
         """Return the block's exception, or None if that is only the cancellation after a loss or a stop."""
@@ -99,10 +99,10 @@ class Stopper:
 
 if sys.version_info >= (3, 11):
 
-    def _cancels(task: "asyncio.Task[Any]") -> int:
+    def cancels(task: "asyncio.Task[Any]") -> int:
         return task.cancelling()
 
 else:
 
-    def _cancels(task: "asyncio.Task[Any]") -> int:
+    def cancels(task: "asyncio.Task[Any]") -> int:
         return 0

@@ -6,19 +6,17 @@ import itertools
 import logging
 import math
 import os
-import threading
 from collections.abc import Iterator, Sequence
-from concurrent.futures import Future
 from datetime import datetime, timezone
-from typing import Any, NoReturn
+from functools import partial
+from typing import NoReturn
 
-from ._abandoned import after_all
+from . import _exit
 from ._answer import Answer
 from ._batch import MAX_ENTRIES
-from ._claim import HANDLE_TRY_TIMEOUT, NOT_SENT, TRY_TIMEOUT, Caller, Claim
+from ._claim import CALLBACK_WAIT, HANDLE_TRY_TIMEOUT, MAX_HOLDING, NO_COOLDOWN, NOT_SENT, TRY_TIMEOUT, Caller, Claim
 from ._collector import Collector, collector_of_turn
 from ._errors import Error, Held, LockLost, Nested, PeriodOver, Stopped, Unavailable, Unconfirmed
-from ._exit import is_exiting, outlives_main_thread
 from ._lease import Check, Lease, stop_error
 from ._lock import Grant, Lock, Work
 from ._next_tick import WaitLimit
@@ -26,6 +24,8 @@ from ._observe import look
 from ._options import Options, for_task
 from ._outcome import INTERRUPTED, STOPPED, Ending, ending_of, is_clean_exit, is_error, output_of
 from ._pools import spare_thread
+from ._postponed import Postponed
+from ._renewal import Sender
 from ._source import Source
 from ._threads import is_main_thread, must_settle, settle, settle_async
 from ._trace import Headers
@@ -46,7 +46,7 @@ SHORT_WAIT = 0.05  # a longer wait must not take a thread away from its pool
 STUCK_CHECK = 5  # how often a waiting caller looks whether the library's thread makes progress
 PROMPT_GRANT = 1  # a run that gets its grant this fast may start, although its period has just ended
 RELEASE_WAIT = 5  # how long the caller waits for a release
-REPORT_WAIT = 30  # the same if it completes a period, which is lost if the process exits first
+REPORT_WAIT = 30  # the same if it completes a period
 CLEANUP_WAIT = 1  # the same if the result is already an error
 EXIT_PATIENCE = 5  # how long a scheduler's call looks for a server if the program is exiting
 HURRIED_WAIT = 0.3  # replaces LATE_ANSWER and CLEANUP_WAIT just before a scheduler's next call
@@ -74,6 +74,7 @@ class Tenure:
         self.lease = self._new_lease()
         self.lock: Lock | None = None
         self.left_context = False  # only work that outlives the block still has this hold in its context
+        self.is_postponed = False  # its release doesn't follow the end of its block
         self.outer_leases: list[Lease] = []  # of the enclosing holds whose stop ends the wait
         self.parent_leases: list[Lease] = []  # of other tasks' enclosing holds that have one of these keys
         self.thread_id = self.task_id = 0  # of the code that entered the block; task_id is 0 outside a task
@@ -81,8 +82,9 @@ class Tenure:
         self._began, self._started_at = now(), datetime.now(timezone.utc)
         self._limit = WaitLimit(options, self._started_at)
         self._grace_end = self._began + _longest_call(options)
-        self._yields_to_exit = options.for_scheduler and not outlives_main_thread()
+        self._yields_to_exit = options.for_scheduler and not _exit.outlives_main_thread()
         self._claims: list[Claim] = []
+        self._finished_claims = 0  # at the start of that list
         self._current: Claim  # the one for which the caller waits
         self._work: Work | None = None
         self._ended = False
@@ -91,6 +93,11 @@ class Tenure:
         lease = self.transport.new_lease(self.options.lease)
         lease.pace = self.options.pace
         return lease
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether the work has ended, even if a transaction keeps its lock."""
+        return self.lease.ended or (self._work is not None and self._work.ending is not None)
 
     # Acquire.
 
@@ -105,11 +112,11 @@ class Tenure:
 
     def acquire(self, holding: Sequence[int] = (), ancestors: Sequence[int] = ()) -> Lock:
         for condition in self._steps(holding, ancestors, is_task=False):
-            is_prompt = self._wait(condition, SHORT_WAIT)
+            is_prompt = self._wait(condition, SHORT_WAIT, [self._current])
             if not is_prompt:
                 with spare_thread(self.keys[0]):
                     for is_over, timeout in self._parts(condition):
-                        self._wait(is_over, timeout)
+                        self._wait(is_over, timeout, [self._current])
         assert self.lock
         return self.lock
 
@@ -132,9 +139,9 @@ class Tenure:
         if is_main_thread() and must_settle():
             settle(self._grace_end - GRACE_MARGIN - now())
 
-    def _wait(self, condition: Check, timeout: float) -> bool:
+    def _wait(self, condition: Check, timeout: float, claims: Sequence[Claim]) -> bool:
         deadline = now() + timeout
-        for claim in self._claims:
+        for claim in claims:
             claim.collect(deadline)
         return self.lease.wait(condition, deadline - now(), self._thread_must_poll)
 
@@ -205,7 +212,7 @@ class Tenure:
                     self._check_parents()
                 if not claim.grant:
                     raise claim.error or Unavailable(key, self._explain_timeout(len(grants), asked_at), "unknown")
-                grants[key], tokens = claim.grant, [*tokens, claim.grant.token]
+                grants[key], tokens = claim.grant, [*tokens, claim.grant.token][-MAX_HOLDING:]
             else:
                 self._current.leave_loop_line()
                 self._accept(grants, self._started_at)
@@ -218,7 +225,7 @@ class Tenure:
             yield self._finished
             if self._ended or self.lease.inherited() or now() >= self._deadline:
                 raise failure
-            self._claims, self.lease = [], self._new_lease()
+            self._claims, self._finished_claims, self.lease = [], 0, self._new_lease()
 
     def _start_batch(self, caller: Caller, keys: Sequence[str], tokens: list[int]) -> dict[str, Claim]:
         """Ask for keys in one request, up to the first for which another of this client's calls is already waiting."""
@@ -261,7 +268,7 @@ class Tenure:
 
     def _delays_exit(self) -> bool:
         """Report whether a scheduler's call keeps the program from exiting. A job whose lock is free still runs."""
-        if not (self._yields_to_exit and is_exiting()):
+        if not (self._yields_to_exit and _exit.is_exiting()):
             return False
         return self._current.was_queued or now() - self._began >= EXIT_PATIENCE
 
@@ -284,6 +291,11 @@ class Tenure:
         self._claims = [claim for claim in self._claims if not claim.is_dropped]
         for claim in self._claims:
             claim.accepted = True
+            if self.options.is_job:
+                _exit.add_duty(claim.prepare_exit)
+        self._begin_work(grants)
+
+    def _begin_work(self, grants: dict[str, Grant]) -> None:
         if self.options.is_handle:
             self.lease.become_handle(self.options.maximum)
         self._work = Work(self.lease, grants, self.options.is_job)
@@ -300,6 +312,44 @@ class Tenure:
             error = PeriodOver(self.keys[0], "the period ended before the lock was granted", "period_over")
             error.tick, error.period_end, error.warning = grant.tick, grant.period_end, grant.warning
             raise error
+
+    # A lock that a transaction keeps (see _kept).
+
+    def set_aside(self, ending: Ending) -> bool:
+        """End the work but not the lock, and return True. Return False if the lock is lost."""
+        if self.lease.over() or not self._work:
+            return False
+        self._confirm()
+        is_held = self.lease.set_aside()
+        if is_held:
+            self._work.ending = ending
+            self.lease.notify()
+            self.lease.wait(lambda: not self.lease.watchers, CALLBACK_WAIT)
+        return is_held
+
+    def _confirm(self) -> None:
+        """Renew once. Like a release, this finds a loss while the caller's transaction can still roll back."""
+        renewals = [claim.new_renewal(claim.grant) for claim in self._claims if claim.grant]
+        sender = Sender(self.transport, self._name)
+        with sender.request:
+            for start in range(0, len(renewals), MAX_ENTRIES):
+                answer = sender.send(renewals[start : start + MAX_ENTRIES])
+                if answer.code != "ok":
+                    break
+        self.transport.unreserve()
+
+    def can_succeed(self, other: "Tenure") -> bool:
+        """Report whether this request is identical to a kept lock's. A minimum would have refused the second one."""
+        is_same_lock = self.transport.shares_servers(other.transport) and set(self.keys) == set(other.keys)
+        is_same_request = self._name == other._name and self.options.asks_for_same(other.options)
+        return is_same_lock and is_same_request and "minimum" not in self.options.fields and not other.lease.must_stop()
+
+    def succeed(self, other: "Tenure") -> None:
+        """Take over a kept lock, instead of acquiring it."""
+        assert other._work
+        self.lease.end(INTERRUPTED)
+        self.lease, self._claims = other.lease, other._claims
+        self._begin_work(other._work.grants)
 
     # End.
 
@@ -343,29 +393,30 @@ class Tenure:
         self.end_work(ending)
         self._hand_over()
 
+    def end_unless_postponed(self) -> None:
+        if not self.is_postponed:
+            self.end()
+
     def end_work(self, ending: Ending) -> None:
         """Note how the work has ended. Without a `finish`, the release follows within a second."""
         self._ended = True
         self.lease.end(ending)
 
-    def finish_after(self, calls: Sequence[Future[Any]], ending: Ending) -> None:
-        """Tell the threads that the block has left running to end, and keep the lock until they have."""
-        log.warning("lock %r stays held until a cancelled call of asyncio.to_thread has returned", self.keys[0])
-        loop_thread = threading.get_ident()
-
-        def finish() -> None:
-            if threading.get_ident() == loop_thread:  # they have just ended, and the loop must not wait
-                self.end(ending)
-                return
-            self.finish(ending)  # in the pool's thread, so that the program's exit waits for the release
-            try:
-                self.check_result()
-            except Error as error:
-                log.warning("%s", error)
-
+    def finish_after(self, ends: Sequence[Check], ending: Ending) -> None:
+        """Tell the work that the block has left running to end, and keep the lock until each of `ends` is true."""
+        finish = partial(self.finish_unseen, ending)
         self.lease.is_left = True
-        after_all(calls, finish)
+        Postponed(self.keys[0], lambda: all(has_ended() for has_ended in ends), finish, due=now()).start()
+        self.is_postponed = True
         self.lease.notify()
+
+    def finish_unseen(self, ending: Ending) -> None:
+        """Release after the caller has moved on, and log the error that it would have got."""
+        self.finish(ending)
+        try:
+            self.check_result()
+        except Error as error:
+            log.warning("%s", error)
 
     def start_late_releases(self) -> None:
         """Prepare the `finish` of a lost handle, whose claims have ended without a release."""
@@ -379,9 +430,11 @@ class Tenure:
         """Release or cancel, and wait for the result."""
         try:
             self._begin_finish(ending, None)
-            self._wait(self._finished, self._finish_timeout())
-        except BaseException:
+            self._wait(self._finished, self._finish_timeout(), self._claims)
+        except BaseException:  # a signal also ends the wait at the exit
             self.end(ending)
+            for claim in self._claims:
+                _exit.remove_duty(claim.prepare_exit)
             raise
         if must_settle():
             settle(self._time_left())
@@ -419,17 +472,22 @@ class Tenure:
         return math.inf if self.lock else self._grace_end - GRACE_MARGIN - now()
 
     def _finished(self) -> bool:
-        for claim in self._claims:
-            if claim.running:
-                return self.lease.inherited()
-        return True
+        count = self._finished_claims
+        while count < len(self._claims) and not self._claims[count].running:
+            count += 1
+        self._finished_claims = count
+        return count == len(self._claims) or self.lease.inherited()
 
     def _finish_timeout(self) -> float:
         if not self.lock and self._is_hurried:
             return min(HURRIED_WAIT, self._time_left())
         if not self.lock or self.lease.loss():
             return min(CLEANUP_WAIT, self._time_left())
-        return REPORT_WAIT if self.lease.ending.succeeded and self.options.periodic else RELEASE_WAIT
+        if not self.lease.ending.succeeded:
+            return RELEASE_WAIT
+        timeout = REPORT_WAIT if self.options.periodic else RELEASE_WAIT
+        may_skip_exit = self.options.for_scheduler and is_main_thread()  # RQ ends each job's process with os._exit
+        return max(timeout, self.lease.left()) if may_skip_exit else timeout
 
     def check_result(self, error: Exception | None = None) -> None:
         """Raise LockLost, Unconfirmed or Stopped after the release. `error` is the block's own exception."""
@@ -437,6 +495,9 @@ class Tenure:
         if lease.inherited():
             self._check_parents_lock(error)
             return
+        for claim in self._claims:
+            if claim.lacks_cooldown:
+                raise Unconfirmed(claim.key, NO_COOLDOWN, "late")
         unconfirmed = [claim for claim in self._claims if not claim.release or claim.release.code != "ok"]
         is_plain = not (unconfirmed or lease.stop or lease.lost_key)
         if is_plain:

@@ -23,6 +23,7 @@ from ._values import now
 EXIT_WAIT = 1  # how long a caller waits for the threads that are about to end
 SILENCE = 0.1  # a thread that has waited this long for a server is outside OpenSSL, and is not awaited
 FIRST_PAUSE, MAX_PAUSE = 0.00005, 0.005  # between two looks at a thread
+MAX_NAP = 0.0002  # replaces a longer pause in an event loop, which it blocks
 
 T = TypeVar("T")
 
@@ -117,8 +118,11 @@ def settle(limit: float = math.inf) -> None:
 
 
 async def settle_async(limit: float) -> None:
+    """Like `settle`. It doesn't use the loop's timers, which take a millisecond, and stand still under freezegun."""
     for pause in _pauses(limit):
-        await asyncio.sleep(pause if pause > 4 * FIRST_PAUSE else 0)  # the loop's timers take a millisecond
+        if pause > MAX_NAP:
+            time.sleep(MAX_NAP)  # noqa: ASYNC251 - too short to delay other tasks
+        await asyncio.sleep(0)
 
 
 def _pauses(limit: float) -> Iterator[float]:

@@ -302,7 +302,7 @@ class Fence:
 def require_held(locks: Sequence[Grant]) -> None:
     ended = first_ended(locks)
     if ended:
-        raise Lost(ended.key, f"lost before the fence's check: {ended._lease.known_end()}")
+        raise Lost(ended.key, f"lost before the fence's check: {ended._work.known_end()}")
 
 
 def _complete(steps: Coroutine[Any, Any, T]) -> T:

@@ -76,4 +76,4 @@ def first_ended(locks: Sequence[Grant]) -> Lock | None:
     own = [lock for lock in locks if isinstance(lock, Lock)]
     for lock in own:
         lock._lease.warn_if_inherited(lock.key)
-    return next((lock for lock in own if lock._lease.known_end()), None)
+    return next((lock for lock in own if lock._work.known_end()), None)
