@@ -2,6 +2,7 @@
 
 import type { Signal } from './abort';
 import type { Lateness } from './lateness';
+import type { Tenure } from './lock';
 import { now } from './time';
 
 export type Operation = 'acquire' | 'renew' | 'release' | 'cancel' | 'holders';
@@ -25,6 +26,8 @@ export interface Body {
   holder?: string;
   held_ms?: number;
   holder_count?: number;
+  holder_note?: string;
+  reserved_ms?: number;
   stop?: boolean;
   paused_until?: string;
   by?: string;
@@ -137,6 +140,8 @@ export interface Servers {
   send(attempt: Attempt): Promise<Answer>;
   /** Makes the attempts that the running code starts next leave together. */
   gather?(): void;
+  /** @internal Tells the fake about the keys that a call has acquired. */
+  watch?(tenure: Tenure): void;
   /** Lets all requests use the renewer's connections again. */
   shareConnections?(): void;
   /** Pauses after an unsent attempt, until the time is up or a node serves again. */

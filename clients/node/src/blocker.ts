@@ -9,15 +9,19 @@ export function withBlocker<E extends HeldError | PeriodOverError>(error: E, bod
   error.holder = body.holder ?? '';
   error.heldFor = body.held_ms;
   error.holderCount = body.holder_count;
+  if (body.holder_note) error.holderNote = body.holder_note;
+  if (body.reserved_ms) error.reservedFor = body.reserved_ms;
   return error;
 }
 
 /** Returns the end of a message, with the holder that an answer names, or "". */
-export function describeBlocker({ holder, held_ms = 0, holder_count }: Body): string {
+export function describeBlocker({ holder, held_ms = 0, holder_count, holder_note, reserved_ms }: Body): string {
   if (!holder_count) return '';
   const who = holder ? quote(holder) : 'a client without a name';
   const others = holder_count > 1 ? `, and is one of ${holder_count} holders` : '';
-  return `: ${who} has held it for ${describeAge(held_ms)}${others}`;
+  const reservation = reserved_ms ? `, and has reserved it for another ${describeAge(reserved_ms)}` : '';
+  const note = holder_note ? ` (note: ${quote(holder_note)})` : '';
+  return `: ${who} has held it for ${describeAge(held_ms)}${others}${reservation}${note}`;
 }
 
 /** Quotes another client's text. JSON alone would keep the characters that reverse a line or steer a terminal. */
@@ -26,7 +30,7 @@ export function quote(text: string): string {
   return JSON.stringify(text).replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, escape);
 }
 
-function describeAge(milliseconds: number): string {
+export function describeAge(milliseconds: number): string {
   const seconds = Math.floor(milliseconds / 1000);
   const minutes = Math.floor(seconds / 60);
   if (seconds === 0) return `${milliseconds}ms`;

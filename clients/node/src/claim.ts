@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import type { Answer, Body, Fields, Headers } from './api';
 import { NODE_FAILURES, REFUSALS, failure, isTemporary } from './api';
-import { describeBlocker, quote, withBlocker } from './blocker';
+import { describeAge, describeBlocker, quote, withBlocker } from './blocker';
 import type { Client } from './client';
 import { AlreadyDoneError, HeldError, LockError, NestedError, PausedError, PeriodOverError } from './errors';
 import { RejectedError, StoppedError, UnavailableError } from './errors';
@@ -447,10 +447,10 @@ export class Claim {
     this.lease.askToStop(new StoppedError(this.key, 'stopped', message));
   }
 
-  /** Renews until the work ends, also after a stop or the loss of another key. */
+  /** Renews until the work ends or reaches its maximum, also after a stop or the loss of another key. */
   #renew(held: HeldKey): void {
     const { lease, key } = this;
-    if (lease.ended.aborted || lease.left(key) <= 0) return;
+    if (lease.renewalsEnded.aborted || lease.left(key) <= 0) return;
     this.#renewal = this.call.client.renewer.add(held);
     void this.#renewal.decision.then((decision) => {
       if (decision.code === 'not_current') return lease.lose(key, decision.message);
@@ -548,9 +548,11 @@ function describePause({ by, paused_until, reason }: Body): string {
   return `${JSON.stringify(by)} has paused the job until ${paused_until}: ${JSON.stringify(reason ?? '')}`;
 }
 
-function describeHolders({ holders, count = 0 }: Body): string {
+function describeHolders({ holders, count = 0, reserved_ms }: Body): string {
   if (!holders) return 'no server says who holds it';
   if (!holders[0]) return 'it has no holder, so it may be cooling down';
   const { name, note } = holders[0];
-  return `held by ${quote(note ? `${name} (${note})` : name)}${count > 1 ? ` and ${count - 1} more` : ''}`;
+  const others = count > 1 ? ` and ${count - 1} more` : '';
+  const reservation = reserved_ms ? `, who has reserved it for another ${describeAge(reserved_ms)}` : '';
+  return `held by ${quote(note ? `${name} (${note})` : name)}${others}${reservation}`;
 }

@@ -41,6 +41,10 @@ export class HeldError extends LockError {
   declare heldFor?: number;
   /** With `holder`, the number of holders. It is more than 1 only for a semaphore or a shared lock. */
   declare holderCount?: number;
+  /** The note of `holder`, if it has one. Escape it before you display it. */
+  declare holderNote?: string;
+  /** If `holder` has reserved the lock, as with `ticketing acquire --for`, the milliseconds until that ends. */
+  declare reservedFor?: number;
 }
 
 /** An admin has paused the job, so your work didn't run. The skipped run doesn't count as a success. */
@@ -73,6 +77,10 @@ export class PeriodOverError extends LockError {
   declare heldFor?: number;
   /** See {@link HeldError.holderCount}. */
   declare holderCount?: number;
+  /** See {@link HeldError.holderNote}. */
+  declare holderNote?: string;
+  /** See {@link HeldError.reservedFor}. */
+  declare reservedFor?: number;
 }
 
 /**

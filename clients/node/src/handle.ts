@@ -1,10 +1,8 @@
 // A lock that is acquired and released in separate calls.
 
-import { timeWaited } from './claim';
 import { LockLostError } from './errors';
 import { type Acquired, finish } from './hold';
 import { Lock } from './lock';
-import { checkMaximum } from './terms';
 import { keepAlive } from './time';
 
 /**
@@ -27,22 +25,7 @@ export class Handle extends Lock {
       acquired.leave();
       call.client.logError(loss.message);
     };
-    this.#limit(call.terms.maximum);
-  }
-
-  /**
-   * Restarts the `maximum`, so that the lock ends this many milliseconds from now, even if that is sooner than before.
-   * Call it whenever your work makes progress, and another process can take over if the work hangs. It sends no request
-   * and doesn't change the lease, which the library renews by itself.
-   *
-   * @returns false if the lock is already lost or released, or has reached its maximum. It then stays ended.
-   * @throws RangeError unless `maximum` is a positive number or Infinity.
-   */
-  extend(maximum: number): boolean {
-    checkMaximum(maximum);
-    const isHeld = this.remaining > 0;
-    if (isHeld) this.#limit(maximum);
-    return isHeld;
+    tenure.lease.limit(call.terms.maximum);
   }
 
   /**
@@ -62,11 +45,5 @@ export class Handle extends Lock {
       if (isNewLoss) this.#acquired.call.client.logError(error.message);
       throw error;
     }
-  }
-
-  #limit(maximum: number): void {
-    const { call, tenure } = this.#acquired;
-    const end = timeWaited(call) + maximum;
-    tenure.lease.limit(() => end - timeWaited(call));
   }
 }

@@ -53,6 +53,7 @@ export function hold<T>(client: Client, terms: Terms, work: Work<T>, source: Sou
 export async function perform<T>(acquired: Acquired, work: Work<T>): Promise<Result<T>> {
   const { call, tenure } = acquired;
   const ignoreExit = call.terms.isJob ? warnOfExitInJob(warnerOf(call)) : undefined;
+  if (call.terms.maximum < Infinity) tenure.lease.limit(call.terms.maximum);
   const result = await run(acquired, work);
   if (tenure.children?.isAnyRunning) await awaitChildren(acquired, tenure.children);
   ignoreExit?.();
@@ -60,8 +61,8 @@ export async function perform<T>(acquired: Acquired, work: Work<T>): Promise<Res
   return result;
 }
 
-/** Returns a function that logs a warning about the call's first key. */
-function warnerOf({ client, terms }: Call): (message: string) => void {
+/** @internal Returns a function that logs a warning about the call's first key. */
+export function warnerOf({ client, terms }: Call): (message: string) => void {
   return (message) => client.warn(`lock ${JSON.stringify(terms.keys[0])}: ${message}`);
 }
 
@@ -96,7 +97,7 @@ export async function acquireAll<T>(
   const nesting = new Nesting(client, terms.keys);
   for (;;) {
     signal?.throwIfAborted();
-    const lease = new Lease(terms.lease, client.warn, terms.pace);
+    const lease = new Lease(terms.lease, client.warn, terms.pace, () => timeWaited(call));
     const ignoreSignal = onAbort(signal, () => lease.cancel(signal?.reason));
     const claims = inByteOrder(terms.keys).map((key) => new Claim(call, lease, key));
     const tenure: Tenure = { lease, grants: new Map() };
@@ -123,6 +124,7 @@ export async function acquireAll<T>(
       continue;
     }
 
+    client.servers.watch?.(tenure);
     return use({ call, tenure, claims, ignoreSignal, leave });
 
     function leave() {
@@ -167,8 +169,8 @@ async function run<T>({ call, tenure }: Acquired, work: Work<T>): Promise<Result
   return { settled, interruption: signal?.aborted ? { reason: signal.reason } : undefined };
 }
 
-/** Reports whether an error is the reason of a signal, or the AbortError that Node makes of it. */
-function stemsFrom(error: unknown, reason: unknown): boolean {
+/** @internal Reports whether an error is the reason of a signal, or the AbortError that Node makes of it. */
+export function stemsFrom(error: unknown, reason: unknown): boolean {
   return error === reason || (error as Error | undefined)?.cause === reason;
 }
 
@@ -189,8 +191,10 @@ function isCutOff({ thrownByCheck, children }: Tenure, { settled, interruption }
 
 const isSuccess = (outcome: Outcome) => outcome === 'succeeded' || outcome === 'cut_short';
 
-function outcomeOf({ lease, reported }: Tenure, { settled, interruption }: Result<unknown>): Outcome {
+function outcomeOf({ call, tenure }: Acquired, { settled, interruption }: Result<unknown>): Outcome {
+  const { lease, reported } = tenure;
   if (lease.loss()) return 'failed';
+  if (call.terms.isElection && interruption) return 'succeeded'; // a clean hand-over
   const error: unknown = settled.status === 'rejected' ? settled.reason : undefined;
   const endedCleanly = settled.status === 'fulfilled' || (interruption && stemsFrom(error, interruption.reason));
   if (reported && (endedCleanly || !isSuccess(reported))) return reported;
@@ -219,18 +223,19 @@ export async function release(acquired: Acquired, result: Result<unknown>): Prom
   const { call, tenure, claims } = acquired;
   const { client, terms } = call;
   const { lease } = tenure;
-  const outcome = outcomeOf(tenure, result);
+  const outcome = outcomeOf(acquired, result);
   const fields = releaseFields(terms, outcome, result);
   const hasErrored = result.settled.status === 'rejected' && !isSuccess(outcome);
   const ending = { isSuccess: isSuccess(outcome), hasErrored, wasCutOff: isCutOff(tenure, result) };
   const needsRecord = ending.isSuccess && Boolean(terms.isPeriodic || terms.options.cooldown);
   const usualWait = needsRecord ? REPORT_WAIT : RELEASE_WAIT;
   const lacksCooldown = ({ body }: Answer) => Boolean(body.late && terms.options.cooldown);
+  const isShutDown = () => terms.isElection && terms.options.signal?.aborted;
   const releaseKey = async (claim: Claim): Promise<Answer & { key: string }> => {
     const { key } = claim;
     const warn = (message: string) => client.warn(`lock ${JSON.stringify(key)}: ${message}`);
     const delivery = claim.release(fields, ending);
-    if (terms.isJob && ending.isSuccess) void delayExit(delivery, () => lease.left(key), warn);
+    if (terms.isJob && ending.isSuccess) void delayExit(delivery, () => (isShutDown() ? 0 : lease.left(key)), warn);
     const answer = await within(lease.loss() ? CLEANUP_WAIT : usualWait, delivery);
     if (answer) return { key, ...answer };
 
@@ -269,6 +274,6 @@ export async function finish<T>(acquired: Acquired, result: Result<T>): Promise<
   }
   // Work that was told to stop often returns normally, although it is incomplete.
   const mustTell = acquired.call.terms.isJob || interruption?.reason instanceof StoppedError;
-  if (interruption && mustTell && !isSuccess(outcomeOf(acquired.tenure, result))) throw interruption.reason;
+  if (interruption && mustTell && !isSuccess(outcomeOf(acquired, result))) throw interruption.reason;
   return settled.value;
 }

@@ -19,4 +19,4 @@ export { keyFor } from './key';
 export { Lock, type Outcome } from './lock';
 export { Locks, type LocksOptions } from './locks';
 export type { Observation } from './observe';
-export type { AcquireOptions, HoldOptions } from './terms';
+export type { AcquireOptions, ElectOptions, HoldOptions } from './terms';

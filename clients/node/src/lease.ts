@@ -4,7 +4,7 @@ import { type Loss, describeExpiry } from './loss';
 import { TICK, after, now } from './time';
 
 const MARGIN = 1 / 20; // the part of the lease that the work gets for stopping
-const MAXIMUM_REACHED = 'the handle has reached its maximum: release it sooner, or raise the maximum';
+const MAXIMUM_REACHED = 'it has reached its maximum: finish sooner, call extend, or raise the maximum';
 
 /**
  * The count of a hold's time. The loss of one key is the loss of the hold, and a lost lock stays lost.
@@ -15,13 +15,15 @@ export class Lease {
   stop?: StoppedError;
   /** Aborts when the work has ended, or will never start. */
   readonly ended = new Aborter();
+  /** Aborts at the same time, or at the maximum if that comes first. */
+  readonly renewalsEnded = new Aborter();
   /** Why the last request failed, or "". */
   obstacle = '';
   /** The message with which a server has refused the client token since the last renewal, or "". */
   tokenRefusal = '';
   /** For each key, a function that returns why its lease has run out, if that is known. */
   readonly explanations = new Map<string, () => Loss | undefined>();
-  /** When a handle reached its maximum, if that is why the lock was lost. */
+  /** When the maximum was reached, if that is why the lock was lost. */
   maximumReachedAt?: number;
   /** Called once, when the lock is lost. */
   onLoss = (loss: LockLostError) => this.warn(loss.message);
@@ -29,14 +31,16 @@ export class Lease {
   readonly #lostKeys = new Set<string>();
   readonly #work = new Aborter();
   #loss?: LockLostError;
-  #untilMaximum = () => Infinity;
+  #maximumAt = Infinity; // by `clock`
   #cancelTimer = () => {};
 
   constructor(
     readonly length: number,
     readonly warn: (message: string) => void,
     /** The lease is renewed as often as one of this length. */
-    readonly pace = length,
+    readonly pace: number,
+    /** The clock by which the maximum counts. */
+    private readonly clock: () => number,
   ) {}
 
   /** Aborts when the wait or the work must end. */
@@ -65,9 +69,9 @@ export class Lease {
     return Math.min(this.left(), this.#untilMaximum());
   }
 
-  /** Sets a handle's maximum, as a function that returns the time until then. */
-  limit(untilMaximum: () => number): void {
-    this.#untilMaximum = untilMaximum;
+  /** Starts or restarts the maximum. */
+  limit(maximum: number): void {
+    this.#maximumAt = this.clock() + maximum;
     this.#watch();
   }
 
@@ -126,12 +130,18 @@ export class Lease {
     this.loss();
     this.#cancelTimer();
     this.ended.abort();
+    this.renewalsEnded.abort();
     this.#work.abort(() => new LockLostError(key, 'released', message));
+  }
+
+  #untilMaximum(): number {
+    return this.#maximumAt === Infinity ? Infinity : this.#maximumAt - this.clock();
   }
 
   #reachMaximum(key: string, reachedAt: number): void {
     this.maximumReachedAt = reachedAt;
     this.lose(key, MAXIMUM_REACHED);
+    this.renewalsEnded.abort();
   }
 
   #expire(key: string): void {
@@ -140,9 +150,13 @@ export class Lease {
     this.lose(key, `the lease was not renewed in time: ${reason}`);
   }
 
+  /** The maximum also counts after the loss of one key, because the others are still renewed. */
   #watch(): void {
     this.#cancelTimer();
-    if (this.loss() || this.ended.aborted) return;
-    this.#cancelTimer = after(Math.min(this.remaining(), TICK), () => this.#watch());
+    const untilMaximum = this.#untilMaximum();
+    const timeLeft = this.loss() ? untilMaximum : this.remaining();
+    if (untilMaximum <= 0) this.renewalsEnded.abort();
+    if (this.renewalsEnded.aborted || (this.#loss && untilMaximum === Infinity)) return;
+    this.#cancelTimer = after(Math.min(timeLeft, TICK), () => this.#watch());
   }
 }

@@ -2,6 +2,7 @@ import type { Body } from './api';
 import type { Children } from './children';
 import { LockLostError } from './errors';
 import type { Lease } from './lease';
+import { checkMaximum } from './terms';
 
 const OUTCOMES = ['succeeded', 'failed', 'timed_out', 'cut_short', 'interrupted'] as const;
 
@@ -86,6 +87,21 @@ export class Lock {
     if (!lease.signal.aborted) return;
     this.#tenure.thrownByCheck = lease.loss() ?? lease.signal.reason;
     throw this.#tenure.thrownByCheck;
+  }
+
+  /**
+   * Restarts the `maximum`, so that the lock ends this many milliseconds from now, even if that is sooner than before.
+   * Call it whenever your work makes progress, and another process can take over if the work hangs. It sends no request
+   * and doesn't change the lease, which the library renews by itself.
+   *
+   * @returns false if the lock is already lost or released, or has reached its maximum. It then stays ended.
+   * @throws RangeError unless `maximum` is a positive number or Infinity.
+   */
+  extend(maximum: number): boolean {
+    checkMaximum(maximum);
+    const isHeld = this.remaining > 0;
+    if (isHeld) this.#tenure.lease.limit(maximum);
+    return isHeld;
   }
 
   /**

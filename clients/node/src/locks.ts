@@ -4,6 +4,7 @@ import { inspect } from 'node:util';
 import type { Servers } from './api';
 import { Client } from './client';
 import { Cluster } from './cluster';
+import { elect } from './elect';
 import { AlreadyDoneError, HeldError, LockError, UnconfirmedError } from './errors';
 import { Handle } from './handle';
 import { type Work, acquireAll, hold } from './hold';
@@ -11,7 +12,8 @@ import { checkKey } from './key';
 import { type Observation, observe } from './observe';
 import { type ConnectOptions, SEPARATE_OPTIONS, Settings, serviceName } from './settings';
 import { Source, takeEarlyTurn } from './source';
-import { type AcquireOptions, type HoldOptions, Terms, checkIsObject, handleTerms, schedulerTerms } from './terms';
+import type { AcquireOptions, ElectOptions, HoldOptions } from './terms';
+import { Terms, checkIsObject, electionTerms, handleTerms, schedulerTerms } from './terms';
 import { MINUTE, SECOND, keepAlive } from './time';
 
 const DEFAULT_POLL = 10 * SECOND; // it fits a proxy's timeout of 15 s
@@ -170,6 +172,29 @@ export class Locks {
         if (!isSkip) this.client.warn(`${problem}: ${isPlain ? error.message : inspect(error)}`);
       }
     };
+  }
+
+  /** Takes part in a leader election without options. Prefer the form with a `signal`, which can shut down cleanly. */
+  elect<T>(key: string, work: Work<T>): Promise<T>;
+  /**
+   * Takes part in a leader election: waits as a standby for the lock `key`, and calls `work` while this instance leads.
+   * The function must end when `lock.signal` aborts. Only then does the library release the lock or campaign again.
+   *
+   * - If `work` returns or throws by itself, the call releases the lock, and ends in the same way.
+   * - If `options.signal` aborts, the call hands over to the next candidate, and rejects with the signal's reason.
+   * - After a loss or an admin's stop, the call pauses for a second and campaigns again, so `work` can run many times.
+   *
+   * The call outlasts any outage, and rejects with a `RejectedError` or `NestedError` if trying again can't help.
+   * The server alerts if the leader is lost or fails, and nobody follows.
+   */
+  elect<T>(key: string, options: ElectOptions, work: Work<T>): Promise<T>;
+  async elect<T>(key: string, options: ElectOptions | Work<T>, work?: Work<T>): Promise<T> {
+    if (typeof options === 'function' && work === undefined) [options, work] = [{}, options];
+    checkWork(work);
+    const terms = electionTerms(key, options as ElectOptions);
+    const source = new Source();
+    source.capture(Locks.prototype.elect);
+    return await keepAlive(elect(this.client, terms, work, source));
   }
 
   /**

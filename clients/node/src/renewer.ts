@@ -48,14 +48,14 @@ export class Renewer {
 
   /** Schedules the next renewal of a key. */
   add(held: HeldKey): Renewal {
-    const ignoreEnd = onAbort(held.lease.ended, () => renewal.close());
+    const ignoreEnd = onAbort(held.lease.renewalsEnded, () => renewal.close());
     const renewal = new Renewal(held, () => {
       ignoreEnd();
       if (now() >= renewal.end) renewal.loss = this.#explainLoss(renewal);
       this.#open.delete(renewal);
       if (this.#open.size > 0) return;
       this.#setTimer(Infinity);
-      if (held.lease.ended.aborted) this.servers.shareConnections?.();
+      if (held.lease.renewalsEnded.aborted) this.servers.shareConnections?.();
     });
     held.lease.explanations.set(held.key, () => renewal.loss ?? this.#explainLoss(renewal));
     this.#open.add(renewal);

@@ -24,6 +24,11 @@ export interface HoldOptions {
    * of the job's interval, up to 120 seconds.
    */
   lease?: number;
+  /**
+   * How many milliseconds the work may hold the lock. By default there is no limit. After that time, the lock counts as
+   * lost and is no longer renewed, so work that hangs frees its keys within one more lease. `Lock.extend` restarts it.
+   */
+  maximum?: number;
   /** Aborting this signal ends the wait for the lock. If the work has started, it also aborts `lock.signal`. */
   signal?: AbortSignal;
   /** Makes the lock a semaphore that this many callers can hold at the same time. The default is 1. */
@@ -110,18 +115,26 @@ export interface AcquireOptions extends Pick<HoldOptions, 'lease' | 'slots' | 's
   signal?: AbortSignal;
 }
 
+/** The options of `elect`. All durations are in milliseconds. */
+export interface ElectOptions extends Pick<HoldOptions, 'lease' | 'maximum' | 'note' | 'stoppable'> {
+  /** Abort this signal at shutdown. It ends the wait for the lock, or aborts `lock.signal` if this instance leads. */
+  signal?: AbortSignal;
+}
+
 const DEFAULT_LEASE = 15 * SECOND;
 const MAX_JOB_LEASE = 120 * SECOND; // the longest default; it outlasts an ordinary reboot of a single server
 const LEASES_IN_INTERVAL = 4; // leaves most of a job's interval to the host that takes over from a dead one
 const MAX_COOLDOWN = 7 * DAY; // also of a minimum
+const MAX_WARN_AFTER = 365 * DAY; // it makes a job a service, whose runs aren't expected to end
 const EARLY = 6 * SECOND; // how early a scheduler may fire
 const SIX_FIELDS = /^\s*[\d*][^\s;]*(\s+[^\s;]+){5}/; // the form of node-cron and NestJS; the server checks the rest
 const PERIODS = { minute: MINUTE, hour: HOUR, day: DAY, week: 7 * DAY };
 
-/** The type of each option, or the range of its number. */
-const RULES: Record<keyof HoldOptions, string | [number, number]> = {
+/** The type of each option, the range of its number, or its check. */
+const RULES: Record<keyof HoldOptions, string | [number, number] | typeof checkMaximum> = {
   wait: [0, Infinity],
   lease: [SECOND, 250 * SECOND],
+  maximum: checkMaximum,
   signal: 'object',
   slots: [1, 2 ** 32 - 1],
   shared: 'boolean',
@@ -136,7 +149,7 @@ const RULES: Record<keyof HoldOptions, string | [number, number]> = {
   again: 'boolean',
   lateAfter: [SECOND, 400 * DAY],
   overdue: [0, Infinity],
-  warnAfter: [0, 365 * DAY],
+  warnAfter: [0, MAX_WARN_AFTER],
   alertAfter: [1, 1000],
   keepOutput: 'boolean',
   cooldown: [0, MAX_COOLDOWN],
@@ -144,6 +157,7 @@ const RULES: Record<keyof HoldOptions, string | [number, number]> = {
 };
 
 const HANDLE_OPTIONS = ['maximum', 'wait', 'lease', 'signal', 'slots', 'shared', 'note'];
+const ELECTION_OPTIONS = ['lease', 'maximum', 'note', 'stoppable', 'signal'];
 
 export const duration = (time: number) => `${Math.ceil(time)}ms`;
 
@@ -153,14 +167,24 @@ export function checkIsObject(options: unknown): void {
   throw new TypeError('invalid options: pass an object with named options');
 }
 
+function checkNames(options: object, method: string, accepted: string[]): void {
+  checkIsObject(options);
+  const unknown = Object.keys(options).find((name) => !accepted.includes(name));
+  if (unknown) throw new TypeError(`unknown option ${unknown}: ${method} accepts ${accepted.join(', ')}`);
+}
+
 /** Checks the arguments of `acquire`. */
 export function handleTerms(keys: string | readonly string[], options: Partial<AcquireOptions> = {}): Terms {
-  checkIsObject(options);
-  const unknown = Object.keys(options).find((name) => !HANDLE_OPTIONS.includes(name));
-  if (unknown) throw new TypeError(`unknown option ${unknown}: acquire accepts ${HANDLE_OPTIONS.join(', ')}`);
-  const { maximum, ...common } = options;
-  checkMaximum(maximum);
-  return new Terms(keys, common, maximum);
+  checkNames(options, 'acquire', HANDLE_OPTIONS);
+  checkMaximum(options.maximum);
+  return new Terms(keys, options, 'handle');
+}
+
+/** Checks the arguments of `elect`. */
+export function electionTerms(key: string, options: ElectOptions): Terms {
+  checkKey(key);
+  checkNames(options, 'elect', ELECTION_OPTIONS);
+  return new Terms(key, { ...options, job: true, warnAfter: MAX_WARN_AFTER }, 'election');
 }
 
 /** Checks the arguments of `scheduled`, which must keep other hosts from repeating a run. */
@@ -182,13 +206,13 @@ export function schedulerTerms(key: string, options: HoldOptions): Terms {
 }
 
 /** @internal */
-export function checkMaximum(maximum: unknown): asserts maximum is number {
+export function checkMaximum(maximum: unknown): void {
   if (typeof maximum === 'number' && maximum > 0) return;
   const advice = 'pass how many milliseconds the lock may be held, or Infinity for no limit';
   throw new RangeError(`invalid maximum ${inspect(maximum)}: ${advice}`);
 }
 
-/** The checked arguments of a hold or a handle. */
+/** The checked arguments of a hold, a handle or an election. */
 export class Terms {
   readonly keys: [string, ...string[]];
   readonly options: HoldOptions;
@@ -200,6 +224,7 @@ export class Terms {
   readonly wait: number;
   readonly maximum: number;
   readonly isHandle: boolean;
+  readonly isElection: boolean;
   readonly isJob: boolean;
   /** The job has a schedule or a period. */
   readonly isPeriodic: boolean;
@@ -208,8 +233,7 @@ export class Terms {
   readonly #period?: number;
   readonly #zone?: string;
 
-  /** Only a handle passes a maximum. */
-  constructor(keys: string | readonly string[], options: HoldOptions, maximum?: number) {
+  constructor(keys: string | readonly string[], options: HoldOptions, form?: 'handle' | 'election') {
     const [first, ...others] = new Set<string>(Array.isArray(keys) ? keys : [keys]);
     this.keys = [first ?? '', ...others];
     this.keys.forEach(checkKey);
@@ -223,8 +247,9 @@ export class Terms {
     this.lease = options.lease ?? defaultLease(this.interval);
     this.pace = options.lease ?? DEFAULT_LEASE;
     this.wait = options.wait ?? Infinity;
-    this.maximum = maximum ?? Infinity;
-    this.isHandle = maximum !== undefined;
+    this.maximum = options.maximum ?? Infinity;
+    this.isHandle = form === 'handle';
+    this.isElection = form === 'election';
     this.isPeriodic = schedule !== undefined || oncePer !== undefined;
     const impliesJob = overdue || warnAfter || alertAfter || options.keepOutput || options.cooldown;
     this.isJob = Boolean(options.job || this.isPeriodic || impliesJob);
@@ -303,6 +328,7 @@ function checkOption(name: string, value: unknown): void {
   if (!Object.hasOwn(RULES, name)) throw new TypeError(`unknown option ${name}: use ${Object.keys(RULES).join(', ')}`);
   const rule = RULES[name as keyof HoldOptions];
   if (value === undefined) return;
+  if (typeof rule === 'function') return rule(value);
   if (typeof rule !== 'string') return checkRange(name, value, rule);
   if (typeof value !== rule || value === null) throw new TypeError(`invalid ${name}: its type must be ${rule}`);
 }

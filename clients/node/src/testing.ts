@@ -5,10 +5,8 @@ import { type Answer, type Attempt, type Body, type Servers } from './api';
 import { describeBlocker } from './blocker';
 import { StoppedError } from './errors';
 import { calendarMistake } from './fake-calendar';
-import type { Handle } from './handle';
-import type { Outcome } from './lock';
+import type { Outcome, Tenure } from './lock';
 import { Locks, type LocksOptions, SERVERS } from './locks';
-import type { AcquireOptions } from './terms';
 import { DAY, after, now, within } from './time';
 
 /** The fields of the requests that the fake reads. */
@@ -53,8 +51,9 @@ const slotsOf = ({ shared, slots = 1 }: Fields) => (shared ? Infinity : slots);
 
 /** Returns the fields that name the oldest among the holders with the fewest slots. The key must be held. */
 function blockerOf({ grants }: Key): Body {
-  const { name, since } = grants.reduce((first, grant) => (slotsOf(grant) < slotsOf(first) ? grant : first));
-  return { holder: name, held_ms: Math.max(Math.floor(now() - since), 1), holder_count: grants.length };
+  const { name, note, since } = grants.reduce((first, grant) => (slotsOf(grant) < slotsOf(first) ? grant : first));
+  const age = Math.max(Math.floor(now() - since), 1);
+  return { holder: name, holder_note: note, held_ms: age, holder_count: grants.length };
 }
 
 class FakeServer implements Servers {
@@ -84,6 +83,14 @@ class FakeServer implements Servers {
 
   revoke(name: string, token: string | undefined): void {
     this.change(name, { grants: this.key(name).grants.filter((grant) => grant.token !== token) });
+  }
+
+  /** Frees the keys of a lost lock a lease after its last renewal, because the fake's leases are endless. */
+  watch({ lease, grants }: Tenure): void {
+    const expire = () => grants.forEach(({ token }, key) => this.revoke(key, token));
+    lease.renewalsEnded.listen(() => {
+      if (lease.loss()) after(lease.length, expire);
+    });
   }
 
   async send({ operation, fields: untyped, poll = 0, signal }: Attempt): Promise<Answer> {
@@ -139,6 +146,7 @@ class FakeServer implements Servers {
  *
  * Its locks exclude each other as real ones do, but waiters get them in no particular order. Renewals never fail, and
  * `cooldown` and `minimum` have no effect. A job that has succeeded is skipped until you call `nextPeriod`.
+ * Fake timers advance a `maximum`, and the keys are free one lease after it.
  */
 export class FakeLocks extends Locks {
   readonly #server: FakeServer;
@@ -147,19 +155,6 @@ export class FakeLocks extends Locks {
     const server = new FakeServer();
     super({ ...options, [SERVERS]: server } as LocksOptions);
     this.#server = server;
-  }
-
-  /** Works like `Locks.acquire`. Fake timers advance the `maximum`, and a lost handle's keys are free a lease later. */
-  override async acquire(keys: string | readonly string[], options: AcquireOptions): Promise<Handle> {
-    const handle = await super.acquire(keys, options);
-    const { lease, grants } = handle.tenure;
-    const expire = () => grants.forEach(({ token }, key) => this.#server.revoke(key, token));
-    const expireIfLost = () => {
-      if (lease.loss()) after(lease.length, expire);
-    };
-    if (lease.ended.aborted) expireIfLost();
-    else lease.ended.listen(expireIfLost);
-    return handle;
   }
 
   /** Simulates another client that holds the lock, until you call the returned function. The lock must be free. */

@@ -39,3 +39,12 @@ test('a message says only what the server has said', () => {
     ': "a\\r\\u{202e}" has held it for 16m1s, and is one of 3 holders',
   );
 });
+
+test("the error has the holder's note and the end of its reservation", async (t) => {
+  const network = new Network(t);
+  const blocker = { holder: 'ci', holder_count: 1, held_ms: 12, holder_note: 'run\n7', reserved_ms: 7_200_000 };
+  network.reply = () => ({ status: 409, body: { code: 'held', message: 'held', ...blocker } });
+  const call = network.locks.hold('k', { wait: 0 }, assert.fail);
+  await assert.rejects(network.run(call), { holderNote: 'run\n7', reservedFor: 7_200_000 });
+  assert.match(describeBlocker(blocker), /12ms, and has reserved it for another 2h0m \(note: "run\\n7"\)$/);
+});

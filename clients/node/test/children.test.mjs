@@ -82,7 +82,8 @@ async function cancelChild(start, { lease = LONG_LEASE, cancel } = {}) {
 }
 
 // The command goes on until its shell is gone, and for a moment longer.
-const OUTLIVE = `sh -c 'echo ready; while kill -0 $PPID; do sleep 0.05; done 2>&-; sleep 0.2; echo more; sleep 0.2; touch done'`;
+const AWAIT_SHELL = 'while kill -0 $PPID; do sleep 0.05; done 2>&-';
+const OUTLIVE = `sh -c 'echo ready; ${AWAIT_SHELL}; sleep 0.2; echo more; sleep 0.2; touch done'`;
 
 for (const [name, start] of Object.entries({
   'exec with a list': (options) => exec(`${OUTLIVE} && true`, options),

@@ -75,6 +75,7 @@ function optionsOf(given, signal) {
   return {
     signal,
     lease: time(given.lease),
+    maximum: time(given.maximum),
     wait: time(given.wait),
     slots: given.slots && Number(given.slots),
     shared: flag(given.shared),
@@ -91,7 +92,9 @@ function optionsOf(given, signal) {
   };
 }
 
-async function work(task, keys, lock) {
+const electOptionsOf = ({ signal, lease, maximum, stoppable }) => ({ signal, lease, maximum, stoppable });
+
+async function work(task, keys, lock, maximum = Infinity) {
   task.lock = lock;
   task.print('held', keys.map((key) => lock.of(key).token).join(), lock.tick ? String(lock.tick / 1000) : '-');
   for (;;) {
@@ -101,6 +104,9 @@ async function work(task, keys, lock) {
     if (command === 'timeout') throw new DOMException('the work timed out', 'TimeoutError');
     if (command === 'hold') {
       await hold(task, words);
+    } else if (command === 'extend') {
+      lock.extend(maximum);
+      task.print('extended');
     } else if (command === 'release') {
       task.print('released', await lock.release().then(() => 'ok', endingOf));
     } else if (command === 'check' || command === 'await') {
@@ -136,11 +142,11 @@ async function collectGarbage() {
   runInNewContext('gc()');
 }
 
-async function holdHandle(task, client, keys, { signal, lease, wait, slots, shared }, seconds = Infinity) {
-  const handle = await client.acquire(keys, { signal, lease, wait, slots, shared, maximum: seconds * 1000 });
+async function holdHandle(task, client, keys, { signal, lease, wait, slots, shared, maximum = Infinity }) {
+  const handle = await client.acquire(keys, { signal, lease, wait, slots, shared, maximum });
   let lastCommand;
   try {
-    lastCommand = await work(task, keys, handle);
+    lastCommand = await work(task, keys, handle, maximum);
   } finally {
     if (lastCommand === 'forget') {
       task.lock = undefined;
@@ -155,11 +161,12 @@ async function hold(task, [list, ...settings]) {
   const keys = list.split(',');
   const given = Object.fromEntries(settings.map((setting) => setting.split(/=(.*)/s)));
   const options = optionsOf(given, task.caller.signal);
-  const run = (lock) => work(task, keys, lock);
+  const run = (lock) => work(task, keys, lock, options.maximum);
   try {
     const client = given.client ? clientOf(given.client) : locks;
     active = given.trace ? contextOf(given.trace) : ROOT_CONTEXT;
-    if (given.form === 'handle') await holdHandle(task, client, keys, options, given.maximum);
+    if (given.form === 'handle') await holdHandle(task, client, keys, options);
+    else if (given.elect) await client.elect(keys[0], electOptionsOf(options), run);
     else if (given.form === 'scheduler') await client.scheduled(keys[0], options, run)();
     else await client.hold(keys, options, run);
     task.print('end ok');

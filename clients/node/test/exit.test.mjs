@@ -54,6 +54,13 @@ describe('the end of a process', { concurrency: true }, () => {
     assert.doesNotMatch(program.output, /exit/);
   });
 
+  test('does not wait for a leader that has shut down', async (t) => {
+    const election = "locks.elect('k', { signal: stop.signal, lease: 250_000 }, () => stop.abort()).catch(() => {});";
+    const program = await start(t, `const stop = new AbortController(); ${election}`);
+    assert.deepEqual(await program.ended, [0, null]);
+    assert.doesNotMatch(program.output, WAITING);
+  });
+
   for (const [situation, source, expected] of [
     ['without a handler', JOB, [null, 'SIGTERM']],
     ['with a handler', HANDLER + JOB, [0, null]],

@@ -1,4 +1,4 @@
-// Handles, with the fake. clients/cases/handles.toml has the rules that all libraries share.
+// Handles and maximums, with the fake. clients/cases/handles.toml has the rules that all libraries share.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -31,7 +31,6 @@ test('a handle needs a maximum, and rejects the options that only hold has', asy
   for (const option of [{ job: true }, { oncePer: 'day' }, { minimum: 1 }, { stoppable: true }]) {
     await assert.rejects(fake.acquire('k', { ...UNLIMITED, ...option }), /unknown option/);
   }
-  await assert.rejects(fake.hold('k', UNLIMITED, assert.fail), /unknown option maximum/);
 });
 
 test('the maximum counts from the grant, and the keys are free one lease after it', async (t) => {
@@ -54,6 +53,28 @@ test('the maximum counts from the grant, and the keys are free one lease after i
   await next.release();
   const errors = log.filter((line) => line.startsWith('error'));
   assert.match(errors.join('\n'), /^error ticketing: lock "a": lost: .*maximum$/);
+});
+
+test('a hold that hangs loses its lock at the maximum, and its keys are free one lease later', async (t) => {
+  const { fake, advance } = setUp(t);
+  await assert.rejects(fake.hold('k', { maximum: 0 }, assert.fail), /invalid maximum 0/);
+  let lock, wake;
+  const hold = fake.hold(['a', 'b'], { maximum: 10_000 }, (given) => {
+    lock = given;
+    return new Promise((resolve) => (wake = resolve));
+  });
+  await advance(9000);
+  assert.equal(lock.extend(10_000), true);
+  await advance(9000);
+  assert.equal(lock.signal.aborted, false);
+  await advance(1000);
+  assert.equal(lock.extend(10_000), false);
+  await advance(14_000);
+  await assert.rejects(fake.acquire('b', TRY), HeldError);
+  await advance(1000);
+  await fake.acquire(['a', 'b'], TRY);
+  wake();
+  await assert.rejects(hold, /its maximum/);
 });
 
 test('extend keeps a handle for as long as its work makes progress', async (t) => {

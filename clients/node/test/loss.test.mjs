@@ -117,3 +117,16 @@ test("a loss by a grace period has the server's reason, and the job hasn't ended
   const [{ headers }] = network.sent('release');
   assert.deepEqual(['Ticketing-Idle-Ms' in headers, 'Ticketing-In-Time' in headers], [true, false]);
 });
+
+for (const lostKey of [undefined, 'a']) {
+  test(`the maximum ends the renewals of work that hangs${lostKey ? ', also after a loss' : ''}`, async (t) => {
+    const network = new Network(t);
+    const resultOf = ({ key }) => (key === lostKey ? NOT_CURRENT : { valid_ms: LEASE });
+    network.reply = ({ operation, locks }) =>
+      operation === 'renew' && locks ? { body: { results: locks.map(resultOf) } } : undefined;
+    const work = () => new Promise((resolve) => setTimeout(resolve, 30_000));
+    await assert.rejects(network.run(network.locks.hold(['a', 'b'], { maximum: 10_000 }, work)), { code: 'lost' });
+    assert.equal(network.renewals.length, 2);
+    assert.ok(network.sent('release').every(({ sent }) => sent >= 30_000));
+  });
+}

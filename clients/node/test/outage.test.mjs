@@ -152,10 +152,10 @@ test('a success is reported while it can prevent a repeat, without prolonging it
 
 /** Runs a job whose success the server accepts as late, after an outage of some length. */
 function succeedLate(network, options, outage) {
-  const late = { body: { released: true, late: true } };
+  const serve = ({ operation }) => (operation === 'release' ? { body: { released: true, late: true } } : undefined);
   const beginOutage = () => {
     const end = network.clock + outage;
-    network.reply = ({ operation }) => (network.clock < end ? NO_LEADER : operation === 'release' ? late : undefined);
+    network.reply = (request) => (network.clock < end ? NO_LEADER : serve(request));
   };
   return network.run(network.locks.hold('k', options, beginOutage));
 }

@@ -18,6 +18,16 @@ test("the guide's examples run, and their process then ends", async () => {
   assert.match(output, /^working with .* \d+\n\d+n\nbuilding .*T02:00:00.000Z\n0 holders\n\[ 'failed' \]\n$/);
 });
 
+test("the guide's leader hands over at SIGTERM, and its process then ends", async () => {
+  const output = await run(`${examples(/^(Hold a lock|Elect a leader)/)}
+    await serve(async ({ signal }) => {
+      process.kill(process.pid, 'SIGTERM');
+      await setTimeout(60_000, null, { signal });
+    }, 'here');
+    console.log(await locks.hold('leader', { wait: 0 }, () => 'free'));`);
+  assert.match(output, /\nfree\n$/);
+});
+
 test("the guide's wrapper returns null for a held lock, and an open handle lets the process end", async () => {
   const output = await run(`${examples(/^Replace redlock/)}
     const first = await acquireLock('order 7');
