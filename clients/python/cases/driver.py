@@ -43,8 +43,12 @@ def client(file: str | None) -> tl.Locks:
     return clients.get(file) or clients.setdefault(file, tl.Locks(client_file=file, traceparent=trace.get))
 
 
-def call_of(keys, *words):
-    """Call the library, and return its hold, its handle, or the coroutine that acquires a handle."""
+def maximum_of(words):
+    return next((int(word.removeprefix("maximum=")) for word in words if word.startswith("maximum=")), None)
+
+
+def call_of(keys, *words, lead=None):
+    """Call the library, and return its hold, its handle, or the coroutine of an async call."""
     given = dict(word.split("=", 1) for word in words)
     options = {name: int(given[word]) for word, name in NUMBERS.items() if word in given}
     options |= {name: True for name in ("shared", "job", "again", "stoppable") if name in given}
@@ -60,16 +64,19 @@ def call_of(keys, *words):
         options["zone"] = "UTC"
     trace.set(given.get("trace"))
     locks = client(given.get("client"))
-    maximum = int(given["maximum"]) if "maximum" in given else None
+    maximum = maximum_of(words)
 
     async def acquire():
         return await locks.acquire_async(keys.split(","), maximum=maximum, **options)
 
+    if lead:
+        elect = locks.elect_async if given["form"] == "async" else locks.elect
+        return elect(keys.split(","), lead, maximum=maximum, **options)
     if given["form"] == "handle-async":
         return acquire()
     if given["form"] == "handle":
         return locks.acquire(keys.split(","), maximum=maximum, **options)
-    return locks.hold(keys.split(","), **options)
+    return locks.hold(keys.split(","), maximum=maximum, **options)
 
 
 def release_in_another_thread(handle):
@@ -112,7 +119,11 @@ class Actor:
             gc.collect()
         self.say("end ok")
 
-    def obey(self, lock, command):
+    def obey(self, lock, command, request):
+        if command == "extend":
+            lock.extend(maximum_of(request))
+            self.say("extended")
+            return
         if command in FAILURES:
             raise FAILURES[command]("the work failed")
         lock.check()
@@ -135,26 +146,28 @@ class Thread(Actor):
     def hold(self, words):
         try:
             if "form=handle" in words:
-                self.use_handle(call_of(*words[1:]), words[1])
+                self.use_handle(call_of(*words[1:]), words)
+            elif "elect=true" in words:
+                call_of(*words[1:], lead=lambda lock: self.work(lock, words))
             elif "form=scheduler" in words:
-                call_of(*words[1:]).for_scheduler(lambda: self.work(tl.current_lock(), words[1]))()
+                call_of(*words[1:]).for_scheduler(lambda: self.work(tl.current_lock(), words))()
             else:
                 with call_of(*words[1:]) as lock:
-                    self.work(lock, words[1])
+                    self.work(lock, words)
         except Exception as error:
             self.say("end", end_of(error))
         else:
             self.end_normally()
 
-    def use_handle(self, handle, keys):
+    def use_handle(self, handle, request):
         try:
-            self.work(handle, keys)
+            self.work(handle, request)
         finally:
             if self.lock:
                 release_in_another_thread(handle)
 
-    def work(self, lock, keys):
-        self.begin_work(lock, keys)
+    def work(self, lock, request):
+        self.begin_work(lock, request[1])
         for words in iter(self.commands.get, ["return"]):
             if words[0] == "hold":
                 self.hold(words)
@@ -167,7 +180,7 @@ class Thread(Actor):
                 self.lock, self.has_forgotten = None, True
                 return
             else:
-                self.obey(lock, words[0])
+                self.obey(lock, words[0], request)
 
     def transact(self, words):
         import transactions  # the cases of holds need no database driver
@@ -194,24 +207,30 @@ class Task(Actor):
     async def hold(self, words):
         try:
             if "form=handle-async" in words:
-                await self.use_handle(await call_of(*words[1:]), words[1])
+                await self.use_handle(await call_of(*words[1:]), words)
+            elif "elect=true" in words:
+                await call_of(*words[1:], lead=lambda lock: self.lead(lock, words))
             else:
                 async with call_of(*words[1:]) as lock:
-                    await self.work(lock, words[1])
+                    await self.work(lock, words)
         except (Exception, asyncio.CancelledError) as error:
             self.say("end", end_of(error))
         else:
             self.end_normally()
 
-    async def use_handle(self, handle, keys):
+    async def lead(self, lock, request):
+        self.cancellation = None  # of an earlier term
+        await self.work(lock, request)
+
+    async def use_handle(self, handle, request):
         try:
-            await self.work(handle, keys)
+            await self.work(handle, request)
         finally:
             if self.lock:
                 await asyncio.create_task(handle.release_async())
 
-    async def work(self, lock, keys):
-        self.begin_work(lock, keys)
+    async def work(self, lock, request):
+        self.begin_work(lock, request[1])
         while (words := await self.next_command()) != ["return"]:
             if words[0] == "hold":
                 await self.hold(words)
@@ -224,7 +243,7 @@ class Task(Actor):
                 self.lock, self.has_forgotten = None, True
                 return
             else:
-                self.obey(lock, words[0])
+                self.obey(lock, words[0], request)
 
     async def next_command(self):
         while True:

@@ -114,7 +114,7 @@ def test_an_instance_competes_again_once_the_task_that_lost_its_lock_has_ended(l
         instance = start_instance(app)
         eventually(lambda: app.calls("outbox"))
         app.hang("clean-up", lambda: take_away(locks, "outbox"))
-        time.sleep(1.5)  # longer than the recipe's pause
+        time.sleep(1.5)  # longer than the pause before a new campaign
         assert not locks.holders("outbox")
 
         app.resume("clean-up")

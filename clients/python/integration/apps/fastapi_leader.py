@@ -13,7 +13,7 @@ from ticketing_locks import Locks
 locks = Locks()
 
 
-async def process_outbox():
+async def process_outbox(lock):
     """Work until the task is cancelled, and then clean up for as long as the test wants."""
     with provider.recorded("outbox"):
         try:
@@ -22,24 +22,18 @@ async def process_outbox():
             await provider.call_async("clean-up")
 
 
-async def run_while_active(stopping):
-    while not stopping.is_set():
-        try:
-            async with locks.hold("outbox"):
-                await process_outbox()  # is cancelled if the lock is lost
-        except Exception:
-            logging.exception("the background task has stopped")
-        await asyncio.sleep(1)
-
-
 @asynccontextmanager
 async def lifespan(app):
-    stopping = asyncio.Event()
-    task = asyncio.create_task(run_while_active(stopping))
+    task = asyncio.create_task(locks.elect_async("outbox", process_outbox))
+    task.add_done_callback(report_end)
     yield
-    stopping.set()  # keeps the loop from starting the work again
     task.cancel()
     await asyncio.wait([task])
+
+
+def report_end(task):
+    if not task.cancelled():
+        logging.error("the background task has ended", exc_info=task.exception())
 
 
 app = FastAPI(lifespan=lifespan)

@@ -149,7 +149,7 @@ class Claim(Driver):
         lease = self._lease
         if not (lease.over() or lease.is_left):
             log.warning("lock %r: the program exits inside the job, which may run again: let it end first", self.key)
-        is_success = lease.ended and lease.ending.succeeded and not lease.lost_key
+        is_success = lease.ended and lease.ending.succeeded and not (lease.lost_key or self._options.is_election)
         left = lease.left(self.key)
         if not (is_success and self.running and left > 0) or _exit.is_interrupted():
             return
@@ -693,7 +693,8 @@ class Claim(Driver):
             error.cooldown = fields.get("cooldown_ms", 0) / 1000
         if isinstance(error, Blocked) and "holder_count" in fields:
             error.holder, error.holder_count = fields.get("holder", ""), fields["holder_count"]
-            error.held_for = fields.get("held_ms", 0) / 1000
+            error.held_for, error.holder_note = fields.get("held_ms", 0) / 1000, fields.get("holder_note", "")
+            error.reserved_for = fields["reserved_ms"] / 1000 if "reserved_ms" in fields else None
         if isinstance(error, AlreadyDone) and (success := fields.get("success")):
             error.succeeded_at, error.succeeded_for = parse_time(success["at"]), parse_time(success["for"])
             error.succeeded_by, error.expected = success["by"], success["expected"]
@@ -765,7 +766,7 @@ class Claim(Driver):
             return 0
         first_look = lease.renewal_time(self.key) + lease.length * FIRST_LOOK_PART
         late_at = max(first_look, now() + lease.length * NEXT_LOOK_PART)
-        return min(late_at, now() + lease.left(None if lease.is_handle else self.key))
+        return min(late_at, lease.renewals_end(self.key))
 
     def _note_change(self) -> None:
         due = self._next_look()

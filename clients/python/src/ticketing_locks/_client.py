@@ -7,15 +7,17 @@ import socket
 import ssl
 import string
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from datetime import datetime
-from typing import Any, Literal
+from typing import Any, Literal, TypeVar
 
 from ._calls import KeyFunction, Keys
 from ._config import Config
+from ._elect import campaign, campaign_async
 from ._handle import Handle, acquire_handle, acquire_handle_async
 from ._hold import Hold
 from ._input import File
+from ._lock import Lock
 from ._observe import Holder, Observer, look
 from ._options import DEFAULT_LEASE, Options, calendar_fields, checked_options, handle_options, period_length
 from ._source import Source, find_source
@@ -23,9 +25,12 @@ from ._tenure import Tenure
 from ._threads import settle
 from ._trace import current_traceparent, trace_headers
 from ._transport import Transport
-from ._values import Duration, checked_key, checked_keys
+from ._values import DAY, Duration, checked_key, checked_keys
+
+R = TypeVar("R")
 
 MAX_NAME = 128
+SERVICE = 365 * DAY  # this warn_after tells the server that a job is meant to run all the time
 _SERVICE_NAME = re.compile(r"(?!unknown_service)[A-Za-z0-9][A-Za-z0-9._:/@ -]{0,63}")
 
 # While a test has a FakeServer, its function gives each client another transport. The last one counts.
@@ -114,6 +119,7 @@ class Locks:
         *,
         wait: Duration | None = None,
         lease: Duration | None = None,
+        maximum: Duration | None = None,
         slots: int = 1,
         shared: bool = False,
         note: str = "",
@@ -161,6 +167,9 @@ class Locks:
                 lease, so it doesn't limit how long your work may take. The default is 15 seconds. So that a job
                 survives a server's reboot, `schedule` and `once_per` raise it to a quarter of the job's interval, up to
                 120 seconds.
+            maximum: How long the library renews the lock, so that work that hangs can't block others forever. After
+                that time, the lock counts as lost, and becomes free when the block ends or the lease runs out.
+                `Lock.extend` restarts this time. By default, there is no limit.
             slots: Makes the lock a semaphore that this many callers can hold at the same time.
             shared: Acquires a shared (read) lock. Any number of callers can hold it together, but not with an exclusive
                 holder.
@@ -212,6 +221,7 @@ class Locks:
             period,
             wait,
             lease,
+            maximum,
             slots,
             shared,
             note,
@@ -228,6 +238,47 @@ class Locks:
         if not callable(keys):
             options.check_keys(keys)
         return Hold(self._new_tenure, options, keys, find_source(), scheduled_at if callable(scheduled_at) else None)
+
+    def elect(
+        self,
+        key: Keys,
+        lead: Callable[[Lock], R],
+        *,
+        note: str = "",
+        lease: Duration | None = None,
+        maximum: Duration | None = None,
+        stoppable: bool | None = None,
+    ) -> R:
+        """Wait until this instance is the leader, and call `lead` with the lock. Return its result.
+
+        If the lock is lost, or an admin stops the leader, `lead` must notice that and end, for example by calling
+        `lock.sleep` between its steps. The call then ignores its result, pauses for a second, and waits for the lock
+        again. It also keeps waiting through an outage.
+
+        If `lead` returns or raises by itself, the call releases the lock and ends in the same way. `KeyboardInterrupt`
+        and `SystemExit` count as a clean hand-over. The server alerts if a leader was lost, and nobody has followed it.
+
+        The other arguments are the same as for `hold`.
+
+        Raises:
+            Error: The request can't succeed, as with `Rejected` for a wrong client token, or with `Nested`.
+        """
+        hold = self.hold(key, note=note, lease=lease, maximum=maximum, stoppable=stoppable, warn_after=SERVICE)
+        return campaign(hold, lead)
+
+    async def elect_async(
+        self,
+        key: Keys,
+        lead: Callable[[Lock], Awaitable[R]],
+        *,
+        note: str = "",
+        lease: Duration | None = None,
+        maximum: Duration | None = None,
+        stoppable: bool | None = None,
+    ) -> R:
+        """Like `elect`, but for asyncio. A lost lock cancels `lead`. To hand over, cancel the task and await it."""
+        hold = self.hold(key, note=note, lease=lease, maximum=maximum, stoppable=stoppable, warn_after=SERVICE)
+        return await campaign_async(hold, lead)
 
     def acquire(
         self,
@@ -248,7 +299,7 @@ class Locks:
         Args:
             maximum: How long the library renews the lock, or None for no limit. After that time, the lock counts as
                 lost, and becomes free when its lease runs out. Without a limit, a handle that you forget to release
-                keeps its lock until the process exits. `Handle.extend` restarts this time.
+                keeps its lock until the process exits. `Lock.extend` restarts this time.
             wait: How long to wait for the lock. None waits without a limit. With 0, the call gives up at once if the
                 lock is held, and after about 3 seconds during an outage.
 

@@ -38,6 +38,10 @@ class Blocked(Error):
     """
     held_for: float | None = None
     """The seconds since that client acquired the lock, not counting the servers' outages."""
+    holder_note: str | None = None
+    """The `note` of that client, which can be "". Escape it before you display it."""
+    reserved_for: float | None = None
+    """If that client has reserved the lock, the seconds until the reservation ends."""
     holder_count: int | None = None
     """The number of holders, which is more than 1 only for a semaphore or a shared lock."""
 
@@ -45,8 +49,8 @@ class Blocked(Error):
 class Held(Blocked):
     """The lock wasn't available within `wait`, because another client held it or a cooldown was still running.
 
-    Your work didn't run. A server has confirmed this, so it is safe to skip the work. `holder`, `held_for` and
-    `holder_count` say who held the lock.
+    Your work didn't run. A server has confirmed this, so it is safe to skip the work. `holder`, `holder_note`,
+    `held_for`, `reserved_for` and `holder_count` describe who held the lock.
     """
 
     cooldown: float = 0

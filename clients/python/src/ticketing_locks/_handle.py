@@ -7,10 +7,8 @@ from contextlib import contextmanager
 from . import _kept
 from ._errors import LockLost
 from ._lock import Lock
-from ._options import maximum_seconds
 from ._outcome import SUCCEEDED
 from ._tenure import Tenure
-from ._values import Duration
 
 
 class Handle(Lock):
@@ -48,20 +46,6 @@ class Handle(Lock):
             return
         with _keeping(error):
             await self.release_async()
-
-    def extend(self, maximum: Duration | None) -> bool:
-        """Restart the maximum, so that the lock ends this long from now, even if that is sooner than before.
-
-        Call it whenever your work makes progress, and another process can take over if the work hangs. None removes the
-        limit. The call never blocks, so asyncio code can use it too. It doesn't change the lease, which the library
-        renews by itself.
-
-        Returns:
-            True if the lock is still held. A lock that is lost or released, or has reached its maximum, stays ended.
-        """
-        limit = maximum_seconds(maximum)
-        self._lease.warn_if_inherited(self.key)
-        return not self._work.ending and self._lease.restart_maximum(limit)
 
     def release(self) -> None:
         """Release the lock, and raise `LockLost` if it was lost in the meantime. Further calls do nothing.

@@ -1,5 +1,6 @@
 """The forms of a hold: with, async with and the decorator."""
 
+import dataclasses
 import functools
 import inspect
 import logging
@@ -66,6 +67,10 @@ class Hold:
 
     def _tenure_of(self, keys: Sequence[str]) -> Tenure:
         return self._new_tenure(self._options, keys, self._source)
+
+    def _for_election(self) -> "Hold":
+        """Return a new hold for one campaign."""
+        return Hold(self._new_tenure, dataclasses.replace(self._options, is_election=True), self._keys, self._source)
 
     def _prepare(self) -> Tenure:
         if callable(self._keys):

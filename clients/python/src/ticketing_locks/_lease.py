@@ -25,7 +25,7 @@ log = logging.getLogger("ticketing_locks")
 MARGIN = 1 / 20  # the part of the lease that the work gets for stopping
 MAX_INTERVAL = 25  # seconds between two renewals of a key; it keeps the connection in the pool
 TICK = 1  # timers stand still while the machine sleeps, so waits read the clock this often
-AT_MAXIMUM = "the handle has reached its maximum: release it sooner, extend it, or pass a greater maximum"
+AT_MAXIMUM = "it has reached its maximum: release it sooner, extend it, or pass a greater maximum"
 INHERITED = (
     "lock %r: this process was forked after the handle was acquired, so it can't renew or release the lock, which "
     "expires when process %d exits: acquire the lock after forking or becoming a daemon"
@@ -81,7 +81,7 @@ class Lease:
         self._unanswered_since: dict[str, float] = {}  # the keys whose latest renewals have found no service
         self._refusal: Answer | None = None  # the latest since a renewal has succeeded
         self._granted_at = math.inf
-        self._maximum_at = math.inf  # of a handle
+        self._maximum_at = math.inf
         self._first_end = math.inf  # the earliest of these times
         self._loss = ""
         self._revoked: set[str] = set()  # the keys that no renewal can keep
@@ -168,14 +168,15 @@ class Lease:
         is_token_refused = self._refusal is not None and self._refusal.code == "unauthorized"
         return explain_expiry(self.pulse, self.renewal_time(key), self._ends[key], since, is_token_refused)
 
-    def become_handle(self, maximum: float) -> None:
-        """Start counting toward a handle's maximum."""
+    def begin_work(self, maximum: float, is_handle: bool) -> None:
+        """Start counting toward the maximum."""
         with self._mutex:
-            self.is_handle = True
-            self.restart_maximum(maximum)
+            self.is_handle = is_handle
+            if maximum < math.inf:
+                self.restart_maximum(maximum)
 
     def restart_maximum(self, maximum: float) -> bool:
-        """Let a handle end `maximum` seconds from now. Report False, and change nothing, if it has already ended."""
+        """Let the lock end `maximum` seconds from now. Report False, and change nothing, if it has already ended."""
         if self.inherited():
             return False
         with self._mutex:
@@ -268,9 +269,13 @@ class Lease:
             self._note_expiry()
             self.lose(key, reason)
 
+    def renewals_end(self, key: str) -> float:
+        """Return when a key no longer needs renewals, unless one succeeds by then."""
+        return self._first_end if self.is_handle else min(self._ends[key], self._maximum_at)
+
     def needs_renewals(self, key: str) -> bool:
-        """A key is renewed until the work ends, even after a stop, or if a block has lost another of its keys."""
-        is_gone = key in self._revoked or self.left(key) <= 0
+        """A key is renewed until the work ends or reaches its maximum, even if a block has lost another of its keys."""
+        is_gone = key in self._revoked or self.renewals_end(key) <= now()
         return not (self.ended or is_gone or self.inherited() or self.is_lost_handle())
 
     def end(self, ending: Ending) -> None:

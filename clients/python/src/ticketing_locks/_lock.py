@@ -12,6 +12,7 @@ from typing import Any, NoReturn, TypeVar, get_args
 
 from ._errors import LockLost
 from ._lease import Lease, Stop, stop_error
+from ._options import maximum_seconds
 from ._outcome import MAX_EXIT, Ending, Outcome
 from ._threads import Thread, is_main_thread
 from ._values import Duration, seconds
@@ -131,6 +132,21 @@ class Lock:
         # Hundreds of polling threads would starve the renewals. Only the main thread polls, for its signal handlers.
         self._lease.wait(self._work.must_stop, seconds("duration", duration, 0, math.inf), is_main_thread)
         self.check()
+
+    def extend(self, maximum: Duration | None) -> bool:
+        """Restart the maximum, so that the lock ends this long from now, even if that is sooner than before.
+
+        Call it whenever your work makes progress, and another process can take over if the work hangs. None removes the
+        limit. The call never blocks, so asyncio code can use it too. It doesn't change the lease, which the library
+        renews by itself.
+
+        Returns:
+            True if the lock is still held. A lock that is lost or released, or has reached its maximum, stays ended.
+        """
+        limit = maximum_seconds(maximum)
+        self._lease.warn_if_inherited(self.key)
+        has_ended = self._work.ending or self._lease.is_left
+        return not has_ended and self._lease.restart_maximum(limit)
 
     def on_end(self, callback: Callable[[], object]) -> None:
         """Call `callback` in another thread when the lock is lost or released, or an admin stops the work.

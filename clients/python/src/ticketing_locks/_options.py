@@ -34,7 +34,8 @@ class Options:
     stop_breaks_off: bool  # a stop may end the block at a point that the program has not chosen
     for_scheduler: bool = False  # the wait ends before the scheduler's next call
     is_handle: bool = False
-    maximum: float = math.inf  # of a handle
+    is_election: bool = False  # a shutdown or a stop is a clean hand-over
+    maximum: float = math.inf
     pace: float = math.inf  # a longer lease is renewed as often as one of this length
     every_call: bool = False
 
@@ -83,6 +84,7 @@ def checked_options(
     period: float,
     wait: Duration | None,
     lease: Duration | None,
+    maximum: Duration | None,
     slots: int,
     shared: bool,
     note: str,
@@ -119,6 +121,7 @@ def checked_options(
         fields=fields,
         keep_output=keep_output,
         stop_breaks_off=bool(stoppable),
+        maximum=maximum_seconds(maximum),
         pace=DEFAULT_LEASE if lease is None else math.inf,  # renewals bring the news of a stop or a forced release
         every_call=every_call,
     )

@@ -296,8 +296,7 @@ class Tenure:
         self._begin_work(grants)
 
     def _begin_work(self, grants: dict[str, Grant]) -> None:
-        if self.options.is_handle:
-            self.lease.become_handle(self.options.maximum)
+        self.lease.begin_work(self.options.maximum, self.options.is_handle)
         self._work = Work(self.lease, grants, self.options.is_job)
         self.lock = Lock(self._work, self.keys[0])
 
@@ -355,11 +354,23 @@ class Tenure:
 
     def ending(self, error: BaseException | None, told_to_stop: bool = False) -> Ending:
         """Return how the block ended. `told_to_stop` means that its task was cancelled."""
-        ending = self._ending_after_stop(error) if self.lease.stop_seen else self._own_ending(error, told_to_stop)
+        if self.options.is_election and not self.lease.loss():
+            ending = self._ending_of_leader(error)
+        elif self.lease.stop_seen:
+            ending = self._ending_after_stop(error)
+        else:
+            ending = self._own_ending(error, told_to_stop)
         if error is None or ending.succeeded:
             return ending
         output = output_of(error) if self.options.keep_output else ""
         return dataclasses.replace(ending, output=output, errored=is_error(error))
+
+    def _ending_of_leader(self, error: BaseException | None) -> Ending:
+        """Only the function's own exception is a failure. A shutdown or a stop is a clean hand-over."""
+        is_stopped = self.lease.stop_seen
+        has_failed = isinstance(error, Exception) and not (is_stopped or isinstance(error, Stopped))
+        broken_off = is_stopped or ending_of(error).broken_off
+        return Ending("failed" if has_failed else "succeeded", broken_off=broken_off, stopped=is_stopped)
 
     def _ending_after_stop(self, error: BaseException | None) -> Ending:
         """Only a reported success shows that the work was complete."""
@@ -518,6 +529,11 @@ class Tenure:
                 log.warning("lock %r may stay locked until its lease expires: %s", key, answer.message)
 
         self.check_work(lease.ending, error)
+
+    def was_cut_off(self) -> bool:
+        """Report whether a loss or an admin's stop has ended the work, after its release."""
+        is_refused = any(claim.release and claim.release.code == "not_current" for claim in self._claims)
+        return is_refused or self.lease.stop_seen or bool(self.lease.loss())
 
     def check_work(self, ending: Ending, error: Exception | None) -> None:
         """Raise LockLost or Stopped, as far as the library knows without a release."""

@@ -38,8 +38,8 @@ class _Grant:
     since: float = field(default_factory=now)
 
     def has_expired(self, key: str) -> bool:
-        """Only a lost handle's lease runs out, because its release may never come."""
-        return self.lease is not None and self.lease.is_lost_handle() and self.lease.left(key) <= 0
+        """Only a lost lock's lease runs out, because its release may never come."""
+        return self.lease is not None and bool(self.lease.loss()) and self.lease.left(key) <= 0
 
 
 @dataclass
@@ -59,7 +59,7 @@ class FakeServer:
 
     Inside its `with` block, every `Locks` object in the process uses the fake, including those that already exist. Its
     locks exclude each other as real ones do, but waiters get them in no particular order. A lease expires only if its
-    handle is lost. A job that has succeeded is skipped until you call `next_period`.
+    lock is lost, as at its `maximum`. A job that has succeeded is skipped until you call `next_period`.
     """
 
     def __init__(self) -> None:
@@ -232,10 +232,12 @@ def _name_holder(held: Answer, grants: list[_Grant]) -> None:
     """Add the oldest among the holders with the fewest slots to an answer."""
     grant = min(grants, key=lambda grant: grant.slots)
     age = max(int((now() - grant.since) * 1000), 1)
-    held.body |= {"holder": grant.name, "held_ms": age, "holder_count": len(grants)}
+    held.body |= {"holder": grant.name, "holder_note": grant.note, "held_ms": age, "holder_count": len(grants)}
     who = repr(grant.name) if grant.name else "a client without a name"
     others = f", and is one of {len(grants)} holders" if len(grants) > 1 else ""
     held.message += f": {who} has held it for {age / 1000:g}s{others}"
+    if grant.note:
+        held.message += f"; its note is {grant.note!r}"
 
 
 def _renew(body: dict[str, Any]) -> Answer:
