@@ -16,10 +16,15 @@ type HeldError struct {
 	Holder      string
 	HeldFor     time.Duration // since Holder acquired the lock, not counting the servers' outages
 	HolderCount int           // more than 1 only for a semaphore or a shared lock
+	Note        string        // of Holder; escape it too
+	ReservedFor time.Duration // the time left if Holder has reserved the lock with "ticketing acquire --for", or 0
 }
 
 func (e HeldError) Error() string {
-	return wire.Blocker{Name: e.Holder, HeldFor: e.HeldFor, Count: uint64(e.HolderCount)}.String()
+	blocker := wire.Blocker{
+		Name: e.Holder, HeldFor: e.HeldFor, Count: uint64(e.HolderCount), Note: e.Note, Reserve: e.ReservedFor,
+	}
+	return blocker.String()
 }
 
 // As provides the HeldError. As a cause, it would cost each failed try further allocations.
@@ -28,7 +33,10 @@ func (e *callError) As(target any) bool {
 	if !isWanted || e.blocker.Count == 0 {
 		return false
 	}
-	*held = HeldError{Key: e.key, Holder: e.blocker.Name, HeldFor: e.blocker.HeldFor, HolderCount: int(e.blocker.Count)}
+	*held = HeldError{
+		Key: e.key, Holder: e.blocker.Name, HeldFor: e.blocker.HeldFor, HolderCount: int(e.blocker.Count),
+		Note: e.blocker.Note, ReservedFor: e.blocker.Reserve,
+	}
 	return true
 }
 

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // A service hangs with a lock, and another one asks with the wait that the manual recommends.
@@ -25,6 +27,29 @@ func TestAShortWaitNamesTheHolder(t *testing.T) {
 			`another client holds the lock: "web-1 billing[77]" has held it for 200ms`
 		if waiter.err.Error() != text {
 			l.Errorf("got the text %q", waiter.err)
+		}
+	})
+}
+
+func TestAReservationShowsItsNoteAndItsEnd(t *testing.T) {
+	inLab(t, func(l *lab) {
+		const note, left = "pipeline\n7", 2 * time.Hour
+		b, _, p := l.openExtended()
+		waiter := l.holdKeys(b, HoldOptions{Try: true}, "k")
+		var x wire.Fields
+		x.SetBlocker(wire.Blocker{Name: "ci", Count: 1, Note: note, Reserve: left})
+		p.send(extended(answer(wire.OpTimeout, p.acquire("k")), x))
+		held, _ := errors.AsType[HeldError](waiter.join().err)
+		if held.Note != note || held.ReservedFor != left {
+			l.Errorf("got %#v", held)
+		}
+		for _, err := range []error{waiter.err, held} {
+			wantText(l, err, "reserved it for another 2h", `"pipeline\n7"`)
+		}
+
+		x.Holders = wire.EncodeHolders([]wire.Holder{{Token: 7, Slots: 1, Note: note}})
+		if seen := observationOf(&x).Holders[0]; seen.Note != note || seen.ReservedFor != left {
+			l.Errorf("got %#v", seen)
 		}
 	})
 }

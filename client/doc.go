@@ -14,7 +14,8 @@
 // server restarts and leader elections. If this process dies, the lease expires and another client gets the lock.
 //
 // With [HoldOptions], you can also run a scheduled job on only one of several hosts, or let several clients share a
-// lock. [Broker.Job] wraps such a job for a scheduler, and [Broker.Observe] watches who holds a lock.
+// lock. [Broker.Job] wraps such a job for a scheduler, [Broker.Elect] elects a leader, and [Broker.Observe] watches who
+// holds a lock.
 //
 // If your code acquires and releases a lock in separate calls, use [Broker.Lock]. It returns a [Handle], which renews
 // the lease in the same way.

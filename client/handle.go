@@ -3,19 +3,10 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
-	"math"
 	"sync"
 	"time"
-
-	"github.com/ticketing-io/ticketing/core/wire"
 )
-
-// NoMaximum as LockOptions.Maximum renews a handle until it is released, however long that takes.
-const NoMaximum time.Duration = math.MaxInt64
-
-var errMaximum = errors.New("the handle wasn't released within its maximum")
 
 // LockOptions configure Lock. Only Maximum is required.
 type LockOptions struct {
@@ -47,13 +38,8 @@ type Handle struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 
-	acquiredAt time.Duration // on the broker's clock
-
-	mu           sync.Mutex    // decides whether a loss, an extension or the release comes first
-	began        time.Duration // when maximum began to count, on the broker's clock
-	maximum      time.Duration
+	mu           sync.Mutex // decides whether a loss or the release comes first
 	isReleased   bool
-	timer        *time.Timer
 	stopWatching func()
 }
 
@@ -82,10 +68,10 @@ func (b *Broker) Lock(ctx context.Context, keys []string, options LockOptions) (
 		return nil, err
 	}
 
-	now := b.clock.mono()
-	handle := &Handle{holder: h, locks: inOrder(locks, keys), acquiredAt: now, began: now, maximum: options.Maximum}
+	handle := &Handle{holder: h, locks: inOrder(locks, keys)}
 	handle.ctx, handle.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	handle.watch()
+	h.maximum.start(handle.ctx, handle.locks, options.Maximum, handle.interrupt)
 	return handle, nil
 }
 
@@ -121,40 +107,14 @@ func (h *Handle) Tickets() []*Ticket { return h.locks }
 // stop then. After a loss, context.Cause matches ErrLost. The context has the values of the one that was passed to Lock.
 func (h *Handle) Context() context.Context { return h.ctx }
 
-// Extend restarts the handle's maximum, so that it ends this long from now, or never with NoMaximum. Call it whenever your
-// work makes progress, and the locks become free if the work hangs. It sends no request, because the lease is renewed anyway.
-//
-// Extend can't bring a lock back. It returns ErrLost after a loss, ErrNotCurrent after the release, and ErrClosed if the
-// broker is closed.
-func (h *Handle) Extend(maximum time.Duration) error {
-	key := h.locks[0].key
-	if maximum <= 0 {
-		return &callError{op: "extend", key: key, fault: *invalidOptions("the maximum must be positive")}
-	}
-
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.isReleased {
-		return &callError{op: "extend", key: key, fault: fault{kind: ErrNotCurrent, detail: "the handle was released"}}
-	}
-	// After a freeze, the timers may not have fired yet.
-	h.checkMaximum()
-	lost := findLost(h.ctx, h.locks)
-	if lost != nil {
-		h.end(lost)
-	}
-	if h.ctx.Err() != nil {
-		return context.Cause(h.ctx)
-	}
-	h.began, h.maximum = h.holder.b.clock.mono(), maximum
-	h.timer.Reset(maximum)
-	return nil
-}
+// Extend restarts the handle's maximum, so that it ends this long from now. See [Ticket.Extend].
+func (h *Handle) Extend(maximum time.Duration) error { return h.locks[0].Extend(maximum) }
 
 // Release releases the locks, so call it after your work has ended. Its only error is ErrLost, which means that another
 // client may have worked at the same time. If no server answers within 5 seconds, the release continues in the
 // background. Further calls do nothing, and return nil.
 func (h *Handle) Release() error {
+	_ = h.holder.maximum.stop() // first, because a loss ends the context with its cause
 	isFirst := h.markReleased()
 	if !isFirst {
 		return nil
@@ -171,46 +131,23 @@ func (h *Handle) Release() error {
 func (h *Handle) markReleased() (isFirst bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.checkMaximum() // after a freeze, the timer may not have fired yet
 	isFirst = !h.isReleased
 	h.isReleased = true
 	h.endContext(nil)
 	return isFirst
 }
 
-// watch interrupts the handle at its maximum, when a lock is lost, or when the broker is closed.
+// watch interrupts the handle when a lock is lost, or when the broker is closed.
 func (h *Handle) watch() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.stopWatching = cancelWhenLost(h.locks, h.interrupt)
-	h.timer = time.AfterFunc(h.maximum, func() {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		h.checkMaximum()
-	})
-}
-
-// checkMaximum ends the handle if it has reached its maximum. Callers hold h.mu.
-func (h *Handle) checkMaximum() {
-	held := h.holder.b.clock.mono() - h.began
-	if held >= h.maximum && h.ctx.Err() == nil {
-		lost := h.holder.b.giveUpAtMaximum(h.locks, h.began-h.acquiredAt+h.maximum)
-		if lost == nil {
-			lost = &lostError{key: h.locks[0].key, cause: fmt.Errorf("%w of %s", errMaximum, h.maximum)}
-		}
-		h.end(lost)
-	}
 }
 
 // interrupt tells the work to stop. cause is a loss or ErrClosed.
 func (h *Handle) interrupt(cause error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.end(cause)
-}
-
-// end is interrupt for callers that hold h.mu.
-func (h *Handle) end(cause error) {
 	switch {
 	case h.ctx.Err() != nil:
 	case errors.Is(cause, ErrLost):
@@ -224,7 +161,6 @@ func (h *Handle) end(cause error) {
 
 // endContext cancels the context, and undoes watch. Callers hold h.mu.
 func (h *Handle) endContext(cause error) {
-	h.timer.Stop()
 	h.stopWatching()
 	h.cancel(cause)
 }
@@ -236,34 +172,4 @@ func (h *Handle) conclude(err error) {
 		b.loudLogger().LogAttrs(h.ctx, slog.LevelError, "handle lost its lock", slog.String("key", lost.key), slog.Any("error", lost.cause))
 	}
 	b.endHold()
-}
-
-// giveUpAtMaximum notes that the locks of a handle are lost after they were held for this long. If one was
-// already lost for another reason, it returns that loss.
-func (b *Broker) giveUpAtMaximum(locks []*Ticket, held time.Duration) (earlier *lostError) {
-	now := b.clock.now()
-	b.mu.Lock()
-	defer b.unlock()
-	b.noteRunning(now) // a standstill that has outlasted the lease is the better reason
-	for _, t := range locks {
-		if t.gaveUp && earlier == nil {
-			earlier = &lostError{key: t.key, cause: t.lossCause()}
-		}
-		t.giveUpFor(loss{wire.LossMaximum, held})
-	}
-	return earlier
-}
-
-// letLapse ends the tickets of a lost handle. It doesn't release their locks, because the work may still be running.
-func (b *Broker) letLapse(locks []*Ticket, cause error) {
-	b.mu.Lock()
-	defer b.unlock()
-	for _, t := range locks {
-		if t.currentState() != ticketHeld {
-			continue
-		}
-		t.state.Store(uint32(ticketLapsing))
-		b.endContext(t, fmt.Errorf("%w: %w", ErrNotCurrent, cause))
-		b.endTicket(t)
-	}
 }

@@ -26,6 +26,10 @@ type HoldOptions struct {
 	// The default is DefaultHoldLease. So that a job survives a server's reboot, Schedule and OncePer raise it to a
 	// quarter of the job's interval, up to 120 seconds.
 	Lease time.Duration
+	// Maximum is how long work may keep the locks, so that work that hangs can't block them forever. With 0, there is
+	// no limit. Work that reaches its maximum has lost its locks: its context ends, and the locks become free when it
+	// returns, or when their lease runs out. Long work can call [Ticket.Extend] whenever it makes progress.
+	Maximum time.Duration
 	// Wait is the maximum time to wait for the locks, and isn't rounded. With 0, Hold waits until ctx ends. If a
 	// cluster hasn't answered when Wait is over, Hold tries for up to 3 more seconds to get past a node that doesn't
 	// answer, but never beyond the deadline of ctx.
@@ -148,10 +152,11 @@ type HoldOptions struct {
 // It keeps its place in the queue meanwhile, and recovers a lock that was granted but whose answer was lost. It
 // acquires several keys in byte order, so two callers can't deadlock. work receives the locks in the order of keys.
 //
-// Hold renews the locks until work returns, however long that takes. The context of work is derived from ctx. It also
-// ends shortly before a lock can be lost, which happens if no server answers for most of a lease. work must stop then,
-// and Hold returns ErrLost. context.Cause returns the reason, which is also logged at once, to Config.Logger or else to
-// [log/slog.Default]. If work doesn't stop in time, only fencing (package fence) protects the data.
+// Hold renews the locks until work returns or reaches HoldOptions.Maximum. The context of work is derived from ctx. It
+// also ends at the maximum, and shortly before a lock can be lost, which happens if no server answers for most of a
+// lease. work must stop then, and Hold returns ErrLost. context.Cause returns the reason, which is also logged at once,
+// to Config.Logger or else to [log/slog.Default]. If work doesn't stop in time, only fencing (package fence) protects
+// the data.
 //
 // The context also ends if an admin asks the holder of one of the locks to stop, which Hold notices by the next
 // renewal. The context's cause and the error of Hold are then a [StopError]. The locks stay held until work returns.
@@ -160,9 +165,6 @@ type HoldOptions struct {
 // returns ErrNested. To wait for that holder from another goroutine, pass an unrelated context, or exactly the result
 // of context.WithoutCancel(ctx). A nested Hold of other keys tells the server which locks its caller holds, so that the
 // console can show deadlocks.
-//
-// For leader election, run the leader's tasks in work, and call Hold again after it returns. Followers can find the
-// leader with [Broker.Observe].
 //
 // If Hold has called work, it returns the error of work, ErrLost, ErrStopped, ErrInterrupted, ErrNoCooldown or
 // ErrNotRecorded. Otherwise it returns one of these errors:
@@ -226,10 +228,12 @@ func (h *holder) hold(ctx context.Context, keys []string, work func(context.Cont
 	end := panicked
 	defer func() { err = h.finish(caller, ctx, locks, end) }() // runs after a panic too
 	defer cancel(nil)
-	defer cancelWhenLostOrStopped(locks, func(cause error) {
+	interrupt := func(cause error) {
 		cancel(cause)
 		h.logLoss(caller, cause)
-	})()
+	}
+	defer cancelWhenLostOrStopped(locks, interrupt)()
+	h.maximum.start(ctx, locks, cmp.Or(h.options.Maximum, NoMaximum), interrupt)
 	defer h.watchAll(locks)()
 	h.warnOfJob(false)
 	result := work(ctx, inOrder(locks, keys))
@@ -243,9 +247,13 @@ func (h *holder) hold(ctx context.Context, keys []string, work func(context.Cont
 
 // finish releases the locks after work with the context ctx has ended, and returns the error for the caller.
 func (h *holder) finish(caller, ctx context.Context, locks []*Ticket, end ending) error {
-	lost := findLost(ctx, locks)
-	if lost != nil && end.outcome != TimedOut {
+	atMaximum := h.maximum.stop()
+	lost := cmp.Or(findLost(ctx, locks), atMaximum)
+	switch {
+	case lost != nil && end.outcome != TimedOut:
 		end.outcome = Failed
+	case lost == nil && h.campaign != nil:
+		end = h.campaign.reportedEnding(caller, end)
 	}
 	for _, t := range locks {
 		t.errored.Store(end.err != nil)
@@ -253,6 +261,9 @@ func (h *holder) finish(caller, ctx context.Context, locks []*Ticket, end ending
 	atRelease := h.release(caller, context.WithoutCancel(caller), locks, h.options.releaseAfter(end))
 	failure := cmp.Or(lost, atRelease)
 	h.logLoss(caller, failure)
+	if h.campaign != nil {
+		h.campaign.lost = failure
+	}
 	return h.options.errorAfter(end, failure)
 }
 
@@ -281,7 +292,11 @@ func cancelWhenLost(locks []*Ticket, cancel context.CancelCauseFunc) (stop func(
 	var stops []func() bool
 	for _, t := range locks {
 		stops = append(stops, context.AfterFunc(t.Context(), func() {
-			switch cause := context.Cause(t.Context()); {
+			cause := context.Cause(t.Context())
+			lapsed, hasLapsed := errors.AsType[*lostError](cause)
+			switch {
+			case hasLapsed:
+				cancel(lapsed)
 			case errors.Is(cause, ErrClosed):
 				cancel(cause)
 			case !errors.Is(cause, errTicketEnded): // otherwise, work released or detached it

@@ -43,6 +43,8 @@ type holder struct {
 
 	logger     *slog.Logger // for warnings about the job
 	lossLogged sync.Once
+	maximum    maximum
+	campaign   *campaign // nil unless it is a call of Elect
 
 	forHandle       bool          // it is a call of Lock
 	endsWhenBusy    bool          // it is the try of a script, which learns at once that the server is busy
@@ -86,6 +88,9 @@ func newHolder(b *Broker, keys []string, o HoldOptions) (*holder, error) {
 	f := cmp.Or(checkLease(h.lease), checkCooldown("Cooldown", o.Cooldown), checkCooldown("Minimum", o.Minimum), o.checkTerms(len(keys)))
 	if o.Wait < 0 {
 		f = &fault{kind: ErrUnsupportedDuration, detail: "Wait must not be negative: " + o.Wait.String()}
+	}
+	if o.Maximum < 0 {
+		f = invalidOptions("Maximum must not be negative: " + o.Maximum.String())
 	}
 	if f != nil {
 		return nil, invalid(h.keys[0], f)

@@ -90,6 +90,22 @@ func TestAJobMustSayHowOftenItRuns(t *testing.T) {
 	}
 }
 
+func TestAJobRefusesAGuardBelowASecond(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b := l.broker()
+		for _, options := range []HoldOptions{
+			{Cooldown: 60}, {Minimum: 300}, {Cooldown: time.Hour, Minimum: 999 * time.Millisecond},
+			{Schedule: "@daily", Cooldown: 60},
+		} {
+			_, err := b.Job(l.Context(), "k", options, nil)
+			wantKinds(l, err, "unsupported duration")
+			wantText(l, err, "must be 1s to 7 days", "nanoseconds")
+		}
+		_, err := b.Job(l.Context(), "k", HoldOptions{Cooldown: time.Second}, nil)
+		wantKinds(l, err)
+	})
+}
+
 func TestTheErrorForAnInvalidKeyNamesKeyFor(t *testing.T) {
 	inCluster(t, func(l *lab, _ *cluster, b *Broker) {
 		err := l.holdKeys(b, HoldOptions{}, "a b").join().err

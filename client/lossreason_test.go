@@ -261,6 +261,7 @@ func TestACommandIsNotInTimeIfTheServerContradictsItsClock(t *testing.T) {
 	}{
 		"no answer":             {nil, true},
 		"an admin's release":    {&wire.Fields{Code: wire.CodeForced}, true},
+		"a grace period":        {&wire.Fields{Code: wire.CodeGracePeriod}, false},
 		"an unexplained ending": {&wire.Fields{}, false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -24,6 +24,8 @@ type Holder struct {
 	Name  string // chosen by the holder, like Note: escape both before you display them
 	Note  string // HoldOptions.Note
 	Slots int    // 1 for an exclusive lock, 0 for a shared one, otherwise HoldOptions.Slots
+	// ReservedFor is the time left if the holder has reserved the lock with "ticketing acquire --for", or 0.
+	ReservedFor time.Duration
 }
 
 // Observation lists the holders of a lock at one moment.
@@ -100,7 +102,9 @@ func observationOf(x *wire.Fields) Observation {
 		if h.Slots == wire.Unlimited {
 			h.Slots = 0
 		}
-		o.Holders = append(o.Holders, Holder{Token: h.Token, Name: h.Name, Note: h.Note, Slots: int(min(uint64(h.Slots), math.MaxInt))})
+		holder := Holder{Token: h.Token, Name: h.Name, Note: h.Note, Slots: int(min(uint64(h.Slots), math.MaxInt))}
+		holder.ReservedFor = x.Reserve // a reservation is exclusive, so it belongs to the only holder
+		o.Holders = append(o.Holders, holder)
 	}
 	return o
 }

@@ -177,7 +177,7 @@ func (b *Broker) granted(c *call, token uint64, now instant) {
 	}
 	t.token, t.stoppable = token, c.hasClaim() && !t.forHandle
 	t.term = b.term
-	t.extend(start, c.lease)
+	t.extendLease(start, c.lease)
 	if c.sess.durable {
 		t.domain = DomainCluster
 	}

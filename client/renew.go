@@ -113,7 +113,7 @@ func (b *Broker) applyRenewal(c *call, refusal *fault, now instant) *fault {
 		}
 		return &fault{kind: ErrNotCurrent, detail: "renewed too late; the lock is being released"}
 	}
-	t.extend(c.sentAt, c.lease)
+	t.extendLease(c.sentAt, c.lease)
 	b.renewedAt = now.mono
 	if k := t.renewal; k != nil {
 		k.delay = renewalDelay{}
@@ -136,6 +136,7 @@ func (b *Broker) markLost(t *Ticket, refusal *fault) {
 	}
 	t.statedEnd.Store(refusal)
 	t.owesRelease = refusal != dataLost
+	b.stopAwaiting(t)
 	b.untrack(t)
 	cause := t.lossCause()
 	b.stopRenewing(t)

@@ -1,8 +1,11 @@
 package client
 
 import (
+	"bytes"
 	"encoding/json"
+	"log/slog"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -103,12 +106,69 @@ func TestALateSuccessCountsAndDoesNotProlongItsCooldown(t *testing.T) {
 	})
 }
 
-func TestCloseGivesUpAnUnreportedSuccessAndSaysSo(t *testing.T) {
-	inCluster(t, func(l *lab, c *cluster, b *Broker) {
-		c.succeedInOutage(b, nightly, "not recorded")
-		began := time.Now()
-		err := b.Close()
-		wantKinds(l, err, "not recorded")
-		wantBetween(l, "Close", time.Since(began), 0, closeTimeout)
+func TestAJobsReleaseSaysWhetherItsWorkEndedInTime(t *testing.T) {
+	const lease = 6 * time.Second
+	for name, c := range map[string]struct {
+		happen     func(*lab, *Broker, *peer)
+		wantInTime bool
+	}{
+		"nothing happens": {func(*lab, *Broker, *peer) {}, true},
+		"it stops just before the lease": {func(l *lab, _ *Broker, _ *peer) {
+			l.sleep(lease - time.Millisecond)
+		}, true},
+		"it outlasts the lease": {func(l *lab, b *Broker, _ *peer) { l.jumpAhead(b, time.Minute) }, false},
+		"a server ends the lock": {func(_ *lab, _ *Broker, p *peer) {
+			p.send(extended(answer(wire.OpNotCurrent, p.renewal("k", 7)), wire.Fields{Code: wire.CodeForced}))
+			p.settle()
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(l *lab) {
+				b, _, p := l.openExtended()
+				h := l.holdKeys(b, HoldOptions{Record: true, Lease: lease}, "k")
+				p.grantClaim(wire.Fields{})
+				c.happen(l, b, p)
+				h.finish <- nil
+				release := p.next()
+				for release.Op != wire.OpRelease {
+					release = p.next()
+				}
+				if release.Ext.InTime != c.wantInTime || release.Ext.Idle == 0 {
+					l.Errorf("got the release %+v", release.Ext)
+				}
+			})
+		})
+	}
+}
+
+func TestALateSuccessIsConfirmedButStartsNoCooldown(t *testing.T) {
+	for cooldown, want := range map[time.Duration][]string{0: nil, time.Hour: {"no cooldown"}} {
+		inLab(t, func(l *lab) {
+			b, _, p := l.openExtended()
+			h := l.holdKeys(b, with(hourly, func(o *HoldOptions) { o.Cooldown = cooldown }), "k")
+			p.grantClaim(wire.Fields{})
+			h.finish <- nil
+			p.send(extended(answer(wire.OpRelease, p.release("k", 7)), wire.Fields{Code: wire.CodeLate}))
+			h.wantError(want...)
+			p.wantNoRequests()
+			wantKinds(l, b.Close())
+		})
+	}
+}
+
+func TestALateSuccessInTheBackgroundLogsItsMissingCooldown(t *testing.T) {
+	inLab(t, func(l *lab) {
+		var log bytes.Buffer
+		b, n, p := l.openExtended(func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+		l.succeedUnheard(b, n, p, HoldOptions{Cooldown: time.Hour}).wantError("no cooldown")
+		l.sleep(time.Minute)
+
+		p = l.serveAgain(n)
+		release := p.release("k", 7)
+		p.send(extended(answer(wire.OpRelease, release), wire.Fields{Code: wire.CodeLate}))
+		wantKinds(l, b.Close())
+		if !release.Ext.InTime || !strings.Contains(log.String(), "no cooldown has started") {
+			l.Errorf("got the release %+v and the log %s", release.Ext, &log)
+		}
 	})
 }

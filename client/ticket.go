@@ -50,6 +50,7 @@ type Ticket struct {
 	forHandle bool          // Lock has acquired it
 	tick      time.Time     // of its job's schedule
 	periodEnd time.Time     // of its job's schedule or period
+	maximum   *maximum      // of its Hold or handle, or nil
 	state     atomic.Uint32 // holds a ticketState
 
 	// The end of the lease on both clocks of the broker, in nanoseconds. It only increases,
@@ -90,7 +91,7 @@ const (
 	ticketReleased               // the server answered R
 	ticketNotCurrent             // the lock is lost
 	ticketDetached
-	ticketLapsing // its handle is lost, but the server may still have the lock
+	ticketLapsing // its handle is lost, or its maximum is over, but the server may still have the lock
 )
 
 // Key returns the key of the lock.
@@ -153,9 +154,9 @@ func (t *Ticket) awaitsRelease() bool {
 	return state == ticketHeld || state == ticketLapsing
 }
 
-// extend moves the end of the lease to lease seconds after start, but never backwards. The
+// extendLease moves the end of the lease to lease seconds after start, but never backwards. The
 // server must have started to count no earlier than start (DESIGN.md).
-func (t *Ticket) extend(start instant, lease uint8) {
+func (t *Ticket) extendLease(start instant, lease uint8) {
 	length := time.Duration(lease) * time.Second
 	t.endMono.Store(max(t.endMono.Load(), int64(start.mono+length)))
 	t.endBoot.Store(max(t.endBoot.Load(), int64(start.boot+length)))

@@ -311,7 +311,7 @@ func TestSpanStatus(t *testing.T) {
 func TestEveryErrorHasAnOutcome(t *testing.T) {
 	for name, kind := range kinds {
 		switch kind {
-		case ErrConfig, ErrProtocol, ErrDataLost, context.Canceled, context.DeadlineExceeded:
+		case ErrConfig, ErrProtocol, ErrDataLost, ErrGracePeriod, context.Canceled, context.DeadlineExceeded:
 			continue // calls never return these alone
 		case ErrHeld, ErrNested, ErrPeriodOver, ErrNotRecorded, ErrInterrupted, ErrCutOff:
 			continue // the first is a timeout, and the others have no span

@@ -73,13 +73,18 @@ func (w *waitLog) warn() {
 	if w.h.options.Try {
 		attrs = append(attrs, slog.String("advice", tryAdvice))
 	}
+	level := slog.LevelWarn
+	isStandby := w.h.campaign != nil && w.h.waitStatus().Queued
+	if isStandby {
+		level = slog.LevelInfo
+	}
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.timer == nil {
 		return
 	}
-	w.logger.LogAttrs(w.ctx, slog.LevelWarn, "still waiting for the lock", attrs...)
+	w.logger.LogAttrs(w.ctx, level, "still waiting for the lock", attrs...)
 	w.pause = min(2*w.pause, longestWaitSilence)
 	w.timer.Reset(w.pause)
 }
@@ -103,6 +108,9 @@ func (w *waitLog) explain(key string) []slog.Attr {
 	attrs := []slog.Attr{slog.String("reason", "another client holds the lock"), slog.String("holder", oldest.Name)}
 	if oldest.Note != "" {
 		attrs = append(attrs, slog.String("note", oldest.Note))
+	}
+	if oldest.ReservedFor > 0 {
+		attrs = append(attrs, slog.Duration("reserved_for", oldest.ReservedFor.Round(time.Second)))
 	}
 	if seen.Count > 1 {
 		attrs = append(attrs, slog.Int("holders", seen.Count))

@@ -50,6 +50,36 @@ func TestRevokeEndsAHandle(t *testing.T) {
 	}
 }
 
+func TestALeaderIsElectedAgainAfterRevokeStopAndItsMaximum(t *testing.T) {
+	broker, server := clienttest.Start(t)
+	var causes []error
+	lead := func(ctx context.Context, lock *client.Ticket) error {
+		switch len(causes) {
+		case 0:
+			server.Revoke("leader")
+		case 1:
+			server.Stop("leader", "move it")
+		case 2:
+			if err := lock.Extend(time.Millisecond); err != nil {
+				t.Error(err)
+			}
+		default:
+			return nil
+		}
+		<-ctx.Done()
+		causes = append(causes, context.Cause(ctx))
+		return nil
+	}
+	if err := broker.Elect(t.Context(), "leader", client.ElectOptions{Maximum: time.Hour}, lead); err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []error{client.ErrLost, client.ErrStopped, client.ErrLost} {
+		if !errors.Is(causes[i], want) {
+			t.Errorf("term %d: got %v, want %v", i+1, causes[i], want)
+		}
+	}
+}
+
 func TestOnlyBrokersOfOneServerShareLocks(t *testing.T) {
 	broker, server := clienttest.Start(t)
 	second := server.NewBroker()

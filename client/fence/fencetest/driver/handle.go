@@ -25,7 +25,7 @@ func (a *actor) useHandle(ctx context.Context, broker *client.Broker, keys []str
 		return err
 	}
 
-	err = a.workWithHandle(broker, handle)
+	err = a.workWithHandle(broker, handle, options.Maximum)
 	if errors.Is(err, errForget) {
 		tickets.Delete(a.id)
 		runtime.GC()
@@ -35,11 +35,11 @@ func (a *actor) useHandle(ctx context.Context, broker *client.Broker, keys []str
 }
 
 // workWithHandle turns a panic of the work into its error.
-func (a *actor) workWithHandle(broker *client.Broker, handle *client.Handle) (err error) {
+func (a *actor) workWithHandle(broker *client.Broker, handle *client.Handle, maximum time.Duration) (err error) {
 	defer func() {
 		if recover() != nil {
 			err = errOwn
 		}
 	}()
-	return a.work(handle.Context(), broker, handle.Tickets(), handle)
+	return a.work(handle.Context(), broker, handle.Tickets(), handle, maximum)
 }

@@ -84,14 +84,23 @@ func (a *actor) hold(ctx context.Context, broker *client.Broker, command []strin
 		a.print("end", wordFor(a.useHandle(ctx, broker, keys, given), holdEndings))
 		return
 	}
-	work := func(ctx context.Context, locks []*client.Ticket) error { return a.work(ctx, broker, locks, nil) }
+	options := holdOptions(given)
+	work := func(ctx context.Context, locks []*client.Ticket) error {
+		return a.work(ctx, broker, locks, nil, options.Maximum)
+	}
 
 	defer func() {
 		if recover() != nil {
 			a.print("end failed")
 		}
 	}()
-	a.print("end", wordFor(broker.Hold(ctx, keys, holdOptions(given), work), holdEndings))
+	if given["elect"] != "" {
+		lead := func(ctx context.Context, lock *client.Ticket) error { return work(ctx, []*client.Ticket{lock}) }
+		err := broker.Elect(ctx, keys[0], client.ElectOptions{Lease: options.Lease, Maximum: options.Maximum}, lead)
+		a.print("end", wordFor(err, holdEndings))
+		return
+	}
+	a.print("end", wordFor(broker.Hold(ctx, keys, options, work), holdEndings))
 }
 
 func holdOptions(given map[string]string) client.HoldOptions {
@@ -101,7 +110,7 @@ func holdOptions(given map[string]string) client.HoldOptions {
 	}
 	seconds := func(name string) time.Duration { return time.Duration(number(name)) * time.Second }
 	options := client.HoldOptions{
-		Lease: seconds("lease"), Wait: seconds("wait"), Try: given["wait"] == "0",
+		Lease: seconds("lease"), Wait: seconds("wait"), Try: given["wait"] == "0", Maximum: seconds("maximum"),
 		Slots: number("slots"), Shared: given["shared"] != "",
 		Record: given["job"] != "", Cooldown: seconds("cooldown"), Minimum: seconds("minimum"),
 		Schedule: strings.ReplaceAll(given["schedule"], "_", " "), OncePer: seconds("period"),
@@ -117,7 +126,9 @@ func holdOptions(given map[string]string) client.HoldOptions {
 }
 
 // work follows the commands for the work. handle is nil in the other forms.
-func (a *actor) work(ctx context.Context, broker *client.Broker, locks []*client.Ticket, handle *client.Handle) error {
+func (a *actor) work(
+	ctx context.Context, broker *client.Broker, locks []*client.Ticket, handle *client.Handle, maximum time.Duration,
+) error {
 	var tokens []string
 	for _, lock := range locks {
 		tokens = append(tokens, fmt.Sprint(lock.Token()))
@@ -145,6 +156,9 @@ func (a *actor) work(ctx context.Context, broker *client.Broker, locks []*client
 			return ctx.Err()
 		case "hold":
 			a.hold(ctx, broker, command)
+		case "extend":
+			_ = locks[0].Extend(maximum) // the later steps show whether it has worked
+			a.print("extended")
 		case "release":
 			a.print("released", wordFor(handle.Release(), holdEndings))
 		case "forget":
@@ -158,7 +172,7 @@ func (a *actor) work(ctx context.Context, broker *client.Broker, locks []*client
 // callJob calls the function for a scheduler once.
 func (a *actor) callJob(ctx context.Context, broker *client.Broker, key string, options client.HoldOptions) error {
 	job, err := broker.Job(ctx, key, options, func(ctx context.Context, lock *client.Ticket) error {
-		return a.work(ctx, broker, []*client.Ticket{lock}, nil)
+		return a.work(ctx, broker, []*client.Ticket{lock}, nil, options.Maximum)
 	})
 	if err == nil {
 		job()

@@ -88,9 +88,12 @@ func chargeCard(ctx context.Context, b *client.Broker, _ string) {
 	hold(ctx, b, "payment-gateway", client.HoldOptions{Wait: patience, Slots: 3}, about(3*time.Second, 0.4)())
 }
 
-// dispatch stands for election, and leads for a while. Its note and its unlimited wait declare it a standby.
+// dispatch stands for election, and leads for a while.
 func dispatch(ctx context.Context, b *client.Broker, host string) {
-	hold(ctx, b, "dispatcher", client.HoldOptions{Note: "dispatching orders on " + host}, about(2*time.Minute, 0.2)())
+	options := client.ElectOptions{Note: "dispatching orders on " + host}
+	b.Elect(ctx, "dispatcher", options, func(ctx context.Context, _ *client.Ticket) error {
+		return spend(ctx, about(2*time.Minute, 0.2)())
+	})
 }
 
 // sellInAFlash sends more buyers to one key than the cluster lets wait.
