@@ -271,9 +271,21 @@ mod tests {
     }
 
     fn extended_vectors() -> Vec<Value> {
-        ["extension", "options", "schedule", "pause", "identity", "source", "loss", "loss_reason", "blocker", "in_time"]
-            .map(|name| vectors(name).as_array().unwrap().clone())
-            .concat()
+        [
+            "extension",
+            "options",
+            "schedule",
+            "pause",
+            "identity",
+            "source",
+            "loss",
+            "loss_reason",
+            "blocker",
+            "in_time",
+            "reserve",
+        ]
+        .map(|name| vectors(name).as_array().unwrap().clone())
+        .concat()
     }
 
     fn extended(vector: &Value) -> extension::Frame<'_> {
