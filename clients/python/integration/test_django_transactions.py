@@ -136,7 +136,7 @@ def test_another_transaction_neither_gets_nor_releases_it() -> None:
 
 def test_it_ends_after_one_more_lease(caplog: Any) -> None:
     with atomic():
-        use(lease=4)
+        use(lease=6)
         eventually(lambda: not locks.holders("a"))
         assert "by a whole lease" in caplog.text
 

@@ -22,7 +22,7 @@ from ._lease import Check
 from ._stopper import cancels
 from ._tenure import Tenure
 
-_LOOKUPS = (asyncio.BaseEventLoop.getaddrinfo.__code__, asyncio.BaseEventLoop.getnameinfo.__code__)
+_LOOKUPS = ("getaddrinfo", "getnameinfo")
 _LOOKUP_DEPTH = 4  # frames above _note_call: the wrapper, wrap_future, run_in_executor, and its caller
 
 
@@ -79,7 +79,7 @@ def _is_name_lookup(frame: FrameType | None) -> bool:
     """The event loop looks names up in a thread. That isn't work which needs the lock."""
     for _ in range(_LOOKUP_DEPTH):
         frame = frame and frame.f_back
-    return frame is not None and frame.f_code in _LOOKUPS
+    return frame is not None and frame.f_code.co_name in _LOOKUPS
 
 
 def running_calls(tenure: Tenure, is_cut_off: bool) -> list[Check]:
