@@ -69,7 +69,7 @@ paths:
   /v1/renew:
     post:
       operationId: renew
-      summary: Extend a lease. A renewal never makes a lock expire sooner.
+      summary: Extend a lease, or reserve the lock. A renewal never makes a lock expire sooner.
       description: >-
         To renew many locks at once, send a `RenewMany` instead. The response is then a `RenewResults`, and you must check
         the result for each lock. These schemas aren't listed as alternatives, so that generated clients keep their types.
@@ -112,6 +112,7 @@ paths:
         - {$ref: "#/components/parameters/Loss"}
         - {$ref: "#/components/parameters/LossTime"}
         - {$ref: "#/components/parameters/Idle"}
+        - {$ref: "#/components/parameters/InTime"}
       requestBody:
         required: true
         content:
@@ -144,7 +145,7 @@ paths:
         "200":
           description: >-
             The acquire request with this `claim` is canceled. `released` is true if it had acquired the lock,
-            which is then free at once, even with a `minimum`.
+            which is then free at once, even with a `minimum`. A reservation isn't released.
           headers:
             Ticketing-Identity: {$ref: "#/components/headers/Identity"}
           content:
@@ -270,6 +271,14 @@ components:
       description: >-
         How many milliseconds ago the work ended, rounded down but at least 1. It keeps a delayed release from being reported as a
         possible overlap. Leave it out if the work may still be running. An invalid value is ignored.
+      schema: {type: string}
+    InTime:
+      name: Ticketing-In-Time
+      in: header
+      description: >-
+        With `Ticketing-Idle-Ms`, `true` if the work ended before your own count of the lease did, and no server had
+        ended the lock. A job's success is then recorded even if it arrives after the lease, unless a later run has
+        begun or the server is below feature level 12. Any other value is ignored.
       schema: {type: string}
     Trace:
       name: traceparent
@@ -591,6 +600,14 @@ components:
         key: {$ref: "#/components/schemas/Key"}
         token: {$ref: "#/components/schemas/Token"}
         lease: {$ref: "#/components/schemas/Lease"}
+        for:
+          type: string
+          format: ticketing-duration
+          description: >-
+            Instead of `lease`, reserves the lock for this time from now, from 1 millisecond to 7 days. The lock must be
+            exclusive, and not a job's run. For a reservation, `valid_ms` is always the time that it has left. The error
+            is `level` below feature level 12. During a grace period, this and any other renewal of a reservation get
+            the error `busy`, and can be repeated later.
         name: {$ref: "#/components/schemas/Name"}
     RenewMany:
       type: object
@@ -783,6 +800,11 @@ components:
       required: [released]
       properties:
         released: {type: boolean}
+        late:
+          type: boolean
+          description: >-
+            True if the lease had expired, but the run's result was recorded because of `Ticketing-In-Time`. No cooldown
+            has started.
     ReleaseResults:
       type: object
       required: [results]
@@ -798,6 +820,11 @@ components:
       type: object
       required: [version, count, holders]
       properties:
+        reserved_ms:
+          type: integer
+          format: int64
+          minimum: 1
+          description: "If the lock is a reservation, how many milliseconds it has left."
         version: {$ref: "#/components/schemas/Version"}
         count:
           type: integer
@@ -899,6 +926,14 @@ components:
           description: >-
             For the errors `held` and `period_over`, how many clients held the lock when your wait ended. It's missing
             during a cooldown or a pause, and between two holders.
+        holder_note:
+          type: string
+          description: "With `holder_count`, the `note` of that client's lock, if it has one."
+        reserved_ms:
+          type: integer
+          format: int64
+          minimum: 1
+          description: "With `holder_count`, how many milliseconds the lock has left, if it's a reservation."
         lost:
           type: boolean
           description: >-
@@ -908,6 +943,11 @@ components:
           type: boolean
           description: >-
             For the error `not_current`, true if an admin released the lock. It can be missing after a failover.
+        grace_period:
+          type: boolean
+          description: >-
+            For the error `not_current`, true if the server ended the lock because it began a grace period after a
+            crash. It can be missing after a failover.
         known_ms:
           type: integer
           format: int64

@@ -63,11 +63,12 @@ type extensionVector struct {
 
 		HeldBy  string        `json:"held_by"`
 		HeldFor time.Duration `json:"held_for"`
+		Reserve time.Duration
 	}
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span", "source", "loss", "loss_reason", "in_time", "blocker"} {
+	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span", "source", "loss", "loss_reason", "in_time", "blocker", "reserve"} {
 		var more []extensionVector
 		data, err := os.ReadFile("testdata/" + name + ".json")
 		if err == nil {
@@ -120,7 +121,7 @@ func (v *extensionVector) body() body {
 	b.GaveUp, b.Idle = f.GaveUp == 1, f.Idle*ms
 	b.Loss, b.LossTime = f.Loss, f.LossTime*ms
 	b.InTime = f.InTime == 1
-	b.HeldBy, b.HeldFor = f.HeldBy, f.HeldFor*ms
+	b.HeldBy, b.HeldFor, b.Reserve = f.HeldBy, f.HeldFor*ms, f.Reserve*ms
 	b.Label, b.Caveat = f.Label, f.Caveat
 	b.Source, b.Errored = f.Source, f.Errored == 1
 	return b
