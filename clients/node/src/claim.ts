@@ -495,9 +495,11 @@ export class Claim {
     const headers = this.#gaveUp ? lossHeaders(this.#loss()) : {};
     if (this.#returnedAt === undefined) return headers;
     const idle = Math.floor(performance.now() - this.#returnedAt);
-    if (!this.#gaveUp && idle < MIN_IDLE) return headers;
+    // Even the first attempt says so, because it can arrive after the lease.
+    const isInTime = this.call.terms.isJob && !this.lease.loss();
+    if (!isInTime && !this.#gaveUp && idle < MIN_IDLE) return headers;
     headers['Ticketing-Idle-Ms'] = String(Math.max(1, idle));
-    if (this.call.terms.isJob && !this.lease.loss()) headers['Ticketing-In-Time'] = 'true';
+    if (isInTime) headers['Ticketing-In-Time'] = 'true';
     return headers;
   }
 

@@ -866,19 +866,20 @@ def _rest_of(cooldown: float, passed: float) -> float:
     return max(0, cooldown - passed // 60 * 60)
 
 
-def _ending_fields(lease: Lease, key: str) -> dict[str, Any]:
+def _ending_fields(lease: Lease, key: str, in_time: bool = False) -> dict[str, Any]:
     """Return how and when the work ended. The time is rounded down, because too much would hide an overlap."""
     fields: dict[str, Any] = {"errored": True} if lease.ending.errored else {}
     if lease.returned_at is not None:
         idle = time.monotonic() - lease.returned_at
-        if lease.gave_up(key) or idle >= MIN_IDLE:
+        if in_time or lease.gave_up(key) or idle >= MIN_IDLE:
             fields["idle_ms"] = max(1, int(idle * 1000))
     return fields
 
 
 def _release_headers(lease: Lease, key: str, is_job: bool) -> Headers:
     """Return the `_ending_fields` as a single release has them, and the report of a loss."""
-    headers, fields = {}, _ending_fields(lease, key)
+    in_time = is_job and not lease.lost_key  # even the first attempt says so, because it can arrive after the lease
+    headers, fields = {}, _ending_fields(lease, key, in_time)
     gave_up = lease.gave_up(key)
     if "errored" in fields:
         headers["Ticketing-Errored"] = "true"
@@ -890,7 +891,7 @@ def _release_headers(lease: Lease, key: str, is_job: bool) -> Headers:
             headers["Ticketing-Loss-Ms"] = str(max(1, round(lease.cause.seconds * 1000)))
     if "idle_ms" in fields:
         headers["Ticketing-Idle-Ms"] = str(fields["idle_ms"])
-        if is_job and not lease.lost_key:
+        if in_time:
             headers["Ticketing-In-Time"] = "true"
     return headers
 

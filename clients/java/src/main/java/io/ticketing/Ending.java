@@ -9,7 +9,8 @@ import java.util.function.BiConsumer;
  * @param errored the work has thrown
  * @param gaveUp the key was lost before the work ended
  * @param returned a moment after the work's end, or null if any part of it may still run
- * @param isInTime the work of a job ended while its lease was running
+ * @param isInTime the work of a job ended while its lease was running; even the first attempt says so, because it can
+ *     arrive after the lease
  * @param cause why the key was lost, or null if it wasn't or the client can't tell
  */
 record Ending(boolean errored, boolean gaveUp, Deadline returned, boolean isInTime, LossCause cause) {
@@ -55,6 +56,6 @@ record Ending(boolean errored, boolean gaveUp, Deadline returned, boolean isInTi
             return 0;
         }
         long idle = returned.elapsed().toMillis();
-        return gaveUp || idle >= MIN_IDLE_MILLIS ? Math.max(1, idle) : 0;
+        return isInTime || gaveUp || idle >= MIN_IDLE_MILLIS ? Math.max(1, idle) : 0;
     }
 }
