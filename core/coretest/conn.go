@@ -2,6 +2,7 @@ package coretest
 
 import (
 	"sync"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -90,7 +91,10 @@ func (c *conn) read() {
 		case o.acquire():
 			s.Acquire(c.session, o.request())
 		case o.cooldown > 0 || o.options.Outcome != 0:
-			s.ReleaseWith(c.session, 0, o.Key, o.Token, &wire.Fields{Cooldown: o.cooldown, Options: o.options})
+			x := &wire.Fields{Cooldown: o.cooldown, Options: o.options, Idle: time.Millisecond, InTime: o.inTime}
+			s.ReleaseWith(c.session, 0, o.Key, o.Token, x)
+		case o.reserves:
+			s.RenewWith(c.session, 0, o.Key, o.Token, &wire.Fields{Reserve: o.Lease})
 		case o.renewal() && o.options.Stoppable:
 			s.RenewWith(c.session, 0, o.Key, o.Token, &wire.Fields{Lease: o.Lease})
 		case o.renewal():
@@ -243,6 +247,9 @@ func (c *conn) answer(a service.Answer) {
 			case a.Outcome == service.Failed && a.Ext.Code == wire.CodeOverQuota:
 				c.run.node.cluster.Network.events.count("claims over a quota")
 				a.Outcome = service.Busy
+			case a.Outcome == service.Failed && a.Ext.Code == wire.CodeLevel && o.reserves:
+				c.run.node.cluster.Network.events.count("reservations below their level")
+				a.Outcome = service.Busy
 			case a.Outcome == service.Failed:
 				c.run.node.cluster.Ledger.Violation("the request of owner %d failed: %s", o.Owner, a.Ext.Message)
 			case a.Outcome == service.NotCurrent && o.renewal() && c.run.node.cluster.Ledger.doubted(o.Token):
@@ -250,7 +257,7 @@ func (c *conn) answer(a service.Answer) {
 			case o.claim.cancel:
 				a.Outcome = service.TimedOut
 			}
-			c.history.End(o, outcomes[a.Outcome], a.Token)
+			c.history.End(o, outcomeOf(&a), a.Token)
 			close(decided)
 			delete(c.pending, o)
 			return
@@ -261,14 +268,21 @@ func (c *conn) answer(a service.Answer) {
 	}
 }
 
+func outcomeOf(a *service.Answer) Outcome {
+	if a.Ext != nil && a.Ext.Code == wire.CodeLate {
+		return RecordedLate
+	}
+	return outcomes[a.Outcome]
+}
+
 // isAnsweredBy reports whether an answer belongs to a pending operation. Releases and renewals have no
-// owner. A failure names neither key nor token, but only a release with a cooldown can fail.
+// owner. A failure names neither key nor token, but only a release with a cooldown and a reservation can fail.
 func (o *Operation) isAnsweredBy(a *service.Answer) bool {
 	switch {
 	case o.Owner != 0 || a.Owner != 0:
 		return o.Owner == a.Owner
 	case a.Outcome == service.Failed:
-		return o.cooldown > 0
+		return o.cooldown > 0 || o.reserves
 	}
 	return o.Key == a.Key && o.Token == a.Token
 }

@@ -32,6 +32,8 @@ const (
 	Skipped
 	// Observed means that an observer has received the holders.
 	Observed
+	// RecordedLate means that the lease had expired, but that the job's record has the release's success.
+	RecordedLate
 )
 
 var outcomes = map[service.Outcome]Outcome{
@@ -42,7 +44,9 @@ var outcomes = map[service.Outcome]Outcome{
 
 // String returns the outcome's name.
 func (o Outcome) String() string {
-	return [...]string{"unknown", "granted", "timed out", "busy", "released", "renewed", "not current", "skipped", "observed"}[o]
+	return [...]string{
+		"unknown", "granted", "timed out", "busy", "released", "renewed", "not current", "skipped", "observed", "late",
+	}[o]
 }
 
 // moment is a point in the history.
@@ -64,6 +68,8 @@ type Operation struct {
 
 	claim    claim
 	cooldown time.Duration // of a release
+	inTime   bool          // a release says that its work ended within the lease
+	reserves bool          // a renewal reserves the lock for its Lease
 	stamp    wire.Stamp    // from the answers to a claim
 	options  wire.Options
 
@@ -107,7 +113,7 @@ func (o *Operation) String() string {
 			what += fmt.Sprintf(" canceled=%v", o.canceled.at)
 		}
 	case o.renewal():
-		what = fmt.Sprintf("renew %d lease=%v stop=%t", o.Token, o.Lease, o.stopped)
+		what = fmt.Sprintf("renew %d lease=%v reserves=%t stop=%t", o.Token, o.Lease, o.reserves, o.stopped)
 	}
 	return fmt.Sprintf("[%12v %12v] client %d, %s: %s %s -> %v %d", o.call.at, o.end.at, o.Client, o.Node, o.Key, what, o.Outcome, o.Token)
 }

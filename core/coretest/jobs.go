@@ -124,7 +124,8 @@ func checkPeriods(operations []Operation, lossy bool) error {
 			if !possibly {
 				continue
 			}
-			ranLater := o.Outcome == Granted && r.Outcome == Released && o.Token > r.Token
+			isRecorded := r.Outcome == Released || r.Outcome == RecordedLate
+			ranLater := o.Outcome == Granted && isRecorded && o.Token > r.Token
 			if ranLater && certainly && !lossy {
 				return fmt.Errorf("a job runs again after its success:\n%v\n%v", r, o)
 			}
@@ -144,6 +145,20 @@ func (l *Ledger) checkRun(index uint64, c *lock.Command, skipped bool) {
 	if done != skipped {
 		l.violation("entry %d decides a run of %s: its period has a success: %t, skipped: %t", index, c.Key, done, skipped)
 	}
+}
+
+// recordedLate checks that an entry records a success only for an expired grant that no run has followed.
+func (l *Ledger) recordedLate(index uint64, c *lock.Command) {
+	t := l.tokens[c.Token]
+	ranLater := func(other *Grant) bool {
+		return other.Key == c.Key && other.Token > c.Token && other.doneUntil != 0 && !other.revoked
+	}
+	if t == nil || t.Ended == 0 || t.Released || slices.ContainsFunc(l.grants, ranLater) {
+		l.violation("entry %d records a late result of %s, token %d, which isn't its last run, or wasn't lost",
+			index, c.Key, c.Token)
+		return
+	}
+	l.succeeded[t.Key] = max(l.succeeded[t.Key], t.doneUntil)
 }
 
 // describeJobs doesn't use the encoding of snapshots, which is under test.

@@ -397,6 +397,12 @@ func (l *Ledger) result(index uint64, c *lock.Command, r lock.Result, at, propos
 		l.checkStop(index, t, &r)
 		t.Renewals++
 		t.notBefore, t.notAfter = max(t.notBefore, proposedAfter+c.Lease), max(t.notAfter, at+c.Lease)
+	case lock.RecordedLate:
+		l.recordedLate(index, c)
+	case lock.InGracePeriod:
+		if c.Kind == lock.KindRenew && t != nil { // of a reservation
+			t.doubted = true
+		}
 	case lock.NotCurrent:
 		if _, grace := l.machine.GraceUntil(); grace && c.Kind == lock.KindRenew && t != nil {
 			t.doubted = true

@@ -61,8 +61,8 @@ func (s *keyState) step(o *Operation, known hindsight) (legal bool) {
 		s.holders, s.highest = append(s.holders, holder{tenure{o, o.call.at + o.Lease}, known.proofs}), o.Token
 		return legal
 	case i < 0:
-		return o.Outcome == NotCurrent || o.Outcome == Unknown
-	case o.Outcome == NotCurrent:
+		return o.Outcome == NotCurrent || o.Outcome == RecordedLate || o.Outcome == Unknown
+	case o.Outcome == NotCurrent, o.Outcome == RecordedLate:
 		return o.end.at >= s.holders[i].until
 	case o.Outcome == Renewed:
 		s.holders[i].until = max(s.holders[i].until, o.call.at+o.Lease)

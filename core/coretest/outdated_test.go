@@ -144,3 +144,29 @@ func TestRecentLeaderThatNeedsAnOldVoteTakesTheGracePeriod(t *testing.T) {
 		}
 	})
 }
+
+func TestAReservationOutlastsAGracePeriodWithoutLengtheningIt(t *testing.T) {
+	inSceneWithHolder(t, func(s scene, token uint64) {
+		grant := s.ask(func(c *Client) *Operation {
+			return c.Acquire(within(s.t, settleTime), "reserved", 0, time.Second)
+		})
+		wantExtension := func(want Outcome) {
+			o := &Operation{Key: grant.Key, Token: grant.Token, Lease: 2 * time.Hour, reserves: true}
+			s.ask(func(c *Client) *Operation { return c.do(within(s.t, settleTime), o) })
+			if o.Outcome != want {
+				s.t.Fatalf("got %v, want %v", o, want)
+			}
+		}
+		wantExtension(Renewed)
+		s.Run(2 * time.Second)
+		stopAll(s.existing())
+		s.Run(longOutage)
+		restartAll(s.existing())
+		if grace := s.wantCrashGrace(token); grace != heldLease {
+			s.t.Fatalf("got a grace period of %v", grace)
+		}
+		wantExtension(Busy)
+		s.Run(heldLease + time.Second)
+		wantExtension(Renewed)
+	})
+}

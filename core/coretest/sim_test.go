@@ -54,10 +54,14 @@ func simulate(t *testing.T, s Simulation, total map[string]int) {
 	count := r.Cluster.History.Count()
 	total["grants"] += count[Granted]
 	total["skipped runs of jobs"] += count[Skipped]
+	total["late successes"] += count[RecordedLate]
 	total["answers to observers"] += count[Observed]
 	for _, o := range r.Cluster.History.Operations() {
 		if o.Outcome == Granted && o.slots() > 1 {
 			total["grants with several slots"]++
+		}
+		if o.reserves {
+			total["reservations: "+o.Outcome.String()]++
 		}
 		if o.stopped {
 			total["answers with a stop"]++

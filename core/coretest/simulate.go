@@ -60,6 +60,7 @@ func DefaultSimulation(seed uint64) Simulation {
 	s.watchedJobs = seed%13 < 7
 	s.quietPeriods = seed/2%8 == 4 // half of the runs with tailFaults
 	s.upgrades = seed%17 < 3
+	s.reservations = seed%19 < 10
 	s.wildcards = seed%11 < 5
 	s.clockSteps = s.Claims && seed%7 < 3
 	if s.Options = seed%3 == 2; s.Options {
@@ -146,7 +147,9 @@ func (s Simulation) Run() (r Result) {
 	}
 	operations := c.History.Operations()
 	r.Events, r.Lossy = c.Network.events.all(), c.Ledger.hasForked()
-	if !r.Lossy {
+	if r.Lossy {
+		limitReservations(operations, s.Timers.Grace)
+	} else {
 		r.Err = errors.Join(checkCooldowns(operations, c.Ledger.Grants(), s.clockSteps), c.Ledger.watchBook.check(), r.Err)
 	}
 	r.Err = errors.Join(CheckAnswers(operations, c.Ledger.Grants()), c.Ledger.Err(), c.Network.rules.err(), r.Err,
@@ -238,7 +241,11 @@ func await(timeout time.Duration, check func() error) error {
 // checkRecovery checks that a healed cluster works: all leases have ended, the job records agree,
 // and every key can be acquired at once.
 func (s Simulation) checkRecovery(c *Cluster) error {
-	time.Sleep(s.MaxLease + 5*time.Second) // until the last late request has arrived, too
+	longest := s.MaxLease
+	if s.reservations {
+		longest *= reserveFactor
+	}
+	time.Sleep(longest + 5*time.Second) // until the last late request has arrived, too
 	if open := c.Ledger.Open(); len(open) > 0 && !c.Ledger.hasForked() {
 		return fmt.Errorf("%s, token %d: still held after the end of its lease", open[0].Key, open[0].Token)
 	}

@@ -35,7 +35,11 @@ func (c *Cluster) storeOldData(level uint32) {
 }
 
 // awaitUpgrade waits until the cluster serves its old data. The other procedures need a cluster that has served.
+// Half of the operators then finalize the upgrade.
 func (o *operator) awaitUpgrade() error {
 	o.c.Network.events.count("upgrades")
+	if o.random.IntN(2) == 0 {
+		return o.command("finalize", func(ctx context.Context, r *replica.Replica) error { return r.Finalize(ctx) })
+	}
 	return o.command("see the feature level rise", func(context.Context, *replica.Replica) error { return nil })
 }

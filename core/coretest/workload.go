@@ -23,6 +23,7 @@ type Workload struct {
 
 	watchedJobs  bool // further machines report runs without a lock
 	quietPeriods bool // see quiet.go
+	reservations bool // see reservations.go
 }
 
 // With Workload.Options, the keys before jobKey have mixed slots and an observer each.
@@ -82,7 +83,11 @@ func (w Workload) run(ctx context.Context, c *Client) {
 		case o == nil || o.Outcome != Granted:
 		case random.IntN(10) == 0: // never released; the lease expires
 		default:
-			if random.IntN(3) == 0 {
+			mayReserve := w.reservations && o.slots() == 1 && options.Start == 0
+			switch {
+			case mayReserve && random.IntN(4) == 0:
+				w.reserve(ctx, c, o)
+			case random.IntN(3) == 0:
 				w.renew(ctx, c, o, lease)
 			}
 			work(ctx, c, o, upTo(random, w.MaxHold>>random.IntN(5)))
@@ -96,6 +101,10 @@ func (w Workload) run(ctx context.Context, c *Client) {
 			}
 			if options.Start != 0 && release.Token == o.Token {
 				release.options.Outcome = randomOutcome(random)
+			}
+			if release.options.Outcome != 0 && random.IntN(2) == 0 {
+				release.inTime = true
+				pause(ctx, upTo(random, lease)) // the network holds it up
 			}
 			if options.Again && isSuccess(release.options.Outcome) { // whether it counts depends on which schedule asked last
 				release.options.Outcome = wire.OutcomeFailed
