@@ -120,6 +120,7 @@ type loss struct {
 	stopped    units.Micros            // the arrival of the first release that was sent after the work, even if its idle time is unusable
 	wasRunning bool                    // a release has said that the work may not have ended
 	gaveUp     bool                    // a stale release has said that the holder had counted the lock as lost
+	isRecorded bool                    // the result in a stale release has replaced the loss of a job's run
 
 	reason     events.Loss // why it did, if a release says so
 	reasonTime uint32      // as events.Details.LossTime
@@ -172,6 +173,7 @@ func (l *loss) addEvent(e *Event) {
 	case e.Kind == events.NotCurrent:
 		l.addArrival(e.Text, e.At, uint64(d.Idle), d.StillRunning)
 		l.gaveUp = l.gaveUp || d.GaveUp
+		l.isRecorded = l.isRecorded || d.Outcome != ""
 		if d.GaveUp && !d.StillRunning {
 			l.stopped = earliest(l.stopped, e.At)
 		}
@@ -353,6 +355,8 @@ func (l *loss) describe(late *Late) string {
 	}
 	text := fmt.Sprintf("Its %s arrived %s after %s", late.Request, when, end)
 	switch {
+	case l.isRecorded:
+		return text + ", but its work had ended in time, so the run's result was recorded after all."
 	case late.InTime && late.GaveUp:
 		return text + ". The client was alive, and had given up the lock and stopped working before the lock ended. " +
 			"Nothing overlapped, but the work may be unfinished."

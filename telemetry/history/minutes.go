@@ -64,6 +64,8 @@ func (m *Minute) count(e *events.Event, t taken) {
 	case events.Released, events.Forced:
 		m.Released++
 		m.countOutcome(e.Details)
+	case events.NotCurrent: // it has an outcome only if that has replaced the loss of a run
+		m.countOutcome(e.Details)
 	case events.Watched:
 		m.countWatched(e.Details)
 	case events.Expired:

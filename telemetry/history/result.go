@@ -9,7 +9,7 @@ import (
 
 // result returns the name of the count that includes an event, or else its kind.
 func (e *Event) result() string {
-	isEnd := e.Kind == events.Released || e.Kind == events.Watched
+	isEnd := e.Kind == events.Released || e.Kind == events.Watched || e.Kind == events.NotCurrent
 	hasOutcome := isEnd && e.Details != nil && e.Details.Outcome != ""
 	switch {
 	case hasOutcome && isFailure(e.Details):

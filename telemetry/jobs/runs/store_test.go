@@ -105,6 +105,19 @@ func TestAResultCorrectsAWatchedRunThatWasGivenUp(t *testing.T) {
 	}
 }
 
+func TestALateSuccessCorrectsALostRunOnEveryNode(t *testing.T) {
+	first, second := New(limit), New(limit)
+	first.Ended(ended("k", 7, lock.Lost, ""), "aa")
+	second.Ended(ended("k", 7, lock.Succeeded, ""), "")
+	copyAll(t, first, second)
+	copyAll(t, second, first)
+	for _, s := range []*Store{first, second} {
+		if r, _ := s.Find("k", 7); r.Ending != lock.Succeeded || r.Trace != "" {
+			t.Errorf("got %+v", r)
+		}
+	}
+}
+
 func TestFailureOutlastsLaterSuccesses(t *testing.T) {
 	s := New(limit)
 	s.Ended(ended("k", 1, lock.Failed, "disk full"), "")

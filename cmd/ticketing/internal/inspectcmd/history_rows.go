@@ -33,7 +33,7 @@ func spaced(name string) string { return strings.ReplaceAll(name, "_", " ") }
 // eventName returns how a hold or a run has ended, or else the kind of the event.
 func eventName(e *apitypes.TimelineEvent) string {
 	kind := events.Kind(e.Kind)
-	hasOutcome := e.Outcome != "" && (kind == events.Released || kind == events.Watched)
+	hasOutcome := e.Outcome != "" && (kind == events.Released || kind == events.Watched || kind == events.NotCurrent)
 	switch {
 	case kind == events.Released && e.GaveUp && !hasOutcome:
 		return "lost"
@@ -51,6 +51,9 @@ func reasonText(e *apitypes.TimelineEvent) string {
 	case events.Busy, events.Rejected:
 		return cmp.Or(rejectionNames[e.Text], spaced(e.Text))
 	case events.NotCurrent:
+		if e.Outcome != "" {
+			return "its result arrived after the lease, and replaces the loss"
+		}
 		return e.Text + " of a lock that it didn't hold"
 	}
 	return e.Text
