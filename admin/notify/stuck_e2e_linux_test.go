@@ -78,8 +78,11 @@ func TestAHungServiceHasARowATraceAndAnAlertThatOutlastsARollback(t *testing.T) 
 	pager := new(eventLog)
 	receiver := httptest.NewServer(pager)
 	t.Cleanup(receiver.Close)
-	c := testcluster.New(t, testcluster.Options{Single: true})
+	c := testcluster.New(t, testcluster.Options{Single: true, Program: released.Program(t, released.Latest)})
 	n := c.Nodes[0]
+	c.Start() // only data from the last release can roll back to it
+	n.Stop()
+	n.Program = c.Program
 	for name, text := range map[string]string{"url": receiver.URL, "key": strings.Repeat("0", 32)} {
 		if err := os.WriteFile(filepath.Join(n.Dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)

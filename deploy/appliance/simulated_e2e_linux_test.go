@@ -69,6 +69,14 @@ func (s *simulated) boot() {
 	s.bootUntil("as ops status")
 }
 
+// bootAfterUpdate boots with data from the last release, to which the appliance can then fall back.
+func (s *simulated) bootAfterUpdate() {
+	s.t.Helper()
+	for _, s.program = range []string{released.Program(s.t, released.Latest), s.program} {
+		s.boot()
+	}
+}
+
 func (s *simulated) bootUntil(script string) {
 	s.t.Helper()
 	s.powerOff()
@@ -169,7 +177,7 @@ func TestSimulatedApplianceTakesARevocationWithoutKeys(t *testing.T) {
 	s := newSimulated(t)
 	s.render("", "")
 	s.attach("first")
-	s.boot()
+	s.bootAfterUpdate()
 	s.must("cd locks/admins/ops; ticketing generate pull ../../../pulled --node " + s.host +
 		" --cert operator.pem --key operator-key.pem --ca cluster-ca.pem")
 	s.must("ticketing generate add-client pulled billing --apply; test ! -e pulled/nodes/a/appliance.iso", "done")
@@ -195,7 +203,7 @@ func TestSimulatedApplianceKeepsARevocationFromItsConsole(t *testing.T) {
 	s := newSimulated(t)
 	s.render("console_changes = true", "")
 	s.attach("first")
-	s.boot()
+	s.bootAfterUpdate()
 	const functions = `post() {
 			sed 's/^/Authorization: Bearer /' locks/admins/ops/admin-token |
 				curl -sS --noproxy '*' --cacert locks/admins/ops/ca.pem -H @- -d "$2" "https://$host:5280/api/v1/$1"

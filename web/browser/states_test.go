@@ -55,7 +55,7 @@ func TestEndCooldown(t *testing.T) {
 	w.awaitText("the-admin ended the cooldown")
 }
 
-// announcingUpgrade gives the overview an upgrade, because no level needs finalizing yet.
+// announcingUpgrade gives the overview an upgrade, because a new server has nothing to finalize.
 func announcingUpgrade(waitingFor string) string {
 	return changingAnswers("/overview", `(overview) => ({ ...overview, upgrade: {
 		level: 11, target: 12, enables: ['more'], waiting_for: `+waitingFor+`, message: '', hint: 'Wait.' } })`)

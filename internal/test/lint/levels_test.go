@@ -37,7 +37,7 @@ func textForProgrammers(f file) string {
 	return ""
 }
 
-// A server grants locks only when it has all features, so only admins need to know about levels.
+// Only admins can raise the level, and the error of a request that needs a higher one says so.
 func TestTextsForProgrammersDoNotMentionFeatureLevels(t *testing.T) {
 	for _, f := range tree(t) {
 		if featureLevel.MatchString(textForProgrammers(f)) {

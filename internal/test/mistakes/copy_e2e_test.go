@@ -29,8 +29,10 @@ func TestVolumeThatReturnsAfterItsCopyHasServedStartsAGracePeriod(t *testing.T) 
 
 func TestRollbacksAndUpgradesDoNotLookLikeACopy(t *testing.T) {
 	t.Parallel()
-	c, n := startWithMarker(t, "")
-	token := grantOf(t, c, "invoices")
+	c, n := startWithMarker(t, released.Program(t, released.Latest)) // only its own data can roll back to it
+	n.Stop()
+	n.Program = c.Program
+	token := wantNoPause(t, c, "invoices")
 	n.Stop()
 	n.Program = released.Program(t, released.Latest)
 	wantNoPause(t, c, "after-the-rollback")

@@ -103,7 +103,7 @@ func TestMarkerOfAnAddressSurvivesARollbackAndAnUpgrade(t *testing.T) {
 	s := newPlainServer(t)
 	today, old := s.Program, released.Program(t, released.Latest)
 	for _, settings := range []string{"", "--data-dir=DIR/a"} {
-		for _, s.Program = range []string{today, old, today} {
+		for _, s.Program = range []string{old, today, old, today} {
 			s.start(settings)
 			s.AwaitReady()
 			s.Stop()

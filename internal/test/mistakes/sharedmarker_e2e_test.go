@@ -94,7 +94,10 @@ func TestMountThatReturnsWithAnotherVersionOrConfigurationIsNoticed(t *testing.T
 	for name, change := range changes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, n := startWithMarker(t, change.from)
+			c, n := startWithMarker(t, cmp.Or(change.from, change.to)) // only a release's own data can roll back to it
+			n.Stop()
+			n.Program = cmp.Or(change.from, c.Program)
+			c.Start()
 			token := restoreWithoutMounts(t, c, "invoices")
 			c.Kill()
 			mountDisk(t, n)
