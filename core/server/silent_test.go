@@ -88,7 +88,11 @@ func TestAFrozenClientKeepsItsOtherLocks(t *testing.T) {
 
 func TestSilenceAloneClosesNoConnection(t *testing.T) {
 	for name, send := range map[string]func(c *client){
-		"no waiters":   func(c *client) { c.askWithClaim("k", 1, 1, wire.OpAcquire) },
+		"no waiters": func(c *client) { c.askWithClaim("k", 1, 1, wire.OpAcquire) },
+		"short lease": func(c *client) {
+			x := wire.Fields{Lease: time.Second, Claim: wire.Claim{1}, Attempt: 1}
+			c.send(string(wire.Request{Op: wire.OpAcquire, Owner: 1, Key: "k", Ext: &x}.Append(nil)) + acquire("k", 60, 5, 2))
+		},
 		"basic frames": func(c *client) { c.send(acquire("k", 0, 5, 1) + acquire("k", 60, 5, 2) + acquire("k", 60, 5, 3)) },
 	} {
 		synctest.Test(t, func(t *testing.T) {

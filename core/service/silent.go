@@ -6,6 +6,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
+// minSilence protects healthy clients with very short leases. The libraries send a probe each second while they wait.
+const minSilence = 2 * time.Second
+
 // LastingSink is a Sink with a connection on which a client renews its locks.
 type LastingSink interface {
 	// SilentFor returns the time since the client last sent anything. It is called like Deliver.
@@ -22,7 +25,7 @@ func (s *Service) endSilentHolder(g *lock.Grant) {
 		return
 	}
 	connection, lasts := c.sink.(LastingSink)
-	if !lasts || connection.SilentFor() < g.Lease {
+	if !lasts || connection.SilentFor() < max(g.Lease, minSilence) {
 		return
 	}
 	s.end(c, EndSilent, "")
