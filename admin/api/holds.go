@@ -100,6 +100,9 @@ func (a *historyRoutes) currentHolds(q *history.Query, now units.Millis) (list [
 			if isInRange && hasClient {
 				e := &history.Event{Kind: events.Released, At: now.Micros(), Key: k.Key, Client: g.Holder.Name, Address: g.Holder.Addr}
 				e.Held, e.Lease, e.Details = held, units.MillisOf(g.Lease), &events.Details{Slots: g.Slots, Source: g.Source}
+				if g.Reserved { // its lease no longer matters
+					e.Lease = 0
+				}
 				e.Waited, e.Standby = a.Memory.History.WaitOf(k.Key, g.Token)
 				list = append(list, e)
 			}

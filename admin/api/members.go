@@ -19,6 +19,8 @@ func lockProblem(err error) *answer.Problem {
 		return unknown("result unknown: the leader may have changed, and the release may still take effect")
 	case errors.Is(err, service.ErrGrantInProgress):
 		p.Code = answer.InProgress
+	case errors.Is(err, service.ErrReserved):
+		p = p.WithHint(answer.NothingChanged, "Make sure that its work has stopped, and then release it at once.")
 	case errors.Is(err, service.ErrNoWaiter):
 		p.Status, p.Code = http.StatusNotFound, answer.NotFound
 	case errors.Is(err, service.ErrNotServing):

@@ -1883,6 +1883,8 @@ paths:
         succeeds only then. If that takes over a second, it fails with 409 `still_held`, and the release goes on. Repeat the request
         until it succeeds or fails with `stale_token`, which both mean that the grant is gone. Each repeat waits for up to 10 seconds.
         Keep repeating after a 502 or 503, because a new leader doesn't know about the release.
+
+        A reservation has no holder to wait for. Without `now`, the request fails with 409 `rejected`.
       x-role: admin
       x-node: leader
       x-teams: true
@@ -4417,6 +4419,9 @@ components:
         renewed:
           type: integer
           description: "grants whose holders are probably still working"
+        reserved:
+          type: integer
+          description: "reservations, which are released only with `now`"
         up_to_token:
           type: string
           description: "the highest selected fencing token"
@@ -4435,6 +4440,9 @@ components:
         left_ms:
           type: integer
           description: "if the release waits for holders, the time until the last of their leases ends"
+        reserved:
+          type: integer
+          description: "the number of matching reservations that are left alone because `now` isn't set"
         by_client_token:
           type: boolean
           description: >-
@@ -4501,6 +4509,9 @@ components:
         source:
           type: string
           description: "the file and line that acquired the lock, such as orders.py:42, once a renewal has told this leader"
+        reserved:
+          type: boolean
+          description: "the lock is a reservation, which needs no renewals, and ends after `expires_in_ms` unless it is extended"
         stoppable:
           type: boolean
           description: "the holder can be asked to stop"

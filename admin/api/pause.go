@@ -186,6 +186,10 @@ func (a *jobRoutes) manualStopHint(body *action) string {
 		who = cmp.Or(k.Holder.Name, k.Holder.Addr)
 	}
 	release := "ticketing locks release --token " + body.Token + " -- " + display.ShellWord(body.Key)
+	if k.Reserved {
+		return "It is a reservation, which has no process. Stop its pipeline, and then: " +
+			"ticketing locks release --now --token " + body.Token + " -- " + display.ShellWord(body.Key)
+	}
 	hint := "End the process of " + who + " on its host. If the lock is still held after that: " + release
 	if a.Locks.Job(body.Key) != nil {
 		hint = "To keep other hosts from taking over, pause the job first. " + hint

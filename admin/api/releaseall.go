@@ -91,9 +91,12 @@ func (a *lockRoutes) releasePreview(w http.ResponseWriter, r *http.Request) erro
 	p.Excluded = a.eachSelected(s, func(k *service.Key) {
 		tally.Add(k.Key, usage.ClientOf(k.Holder))
 		highest = max(highest, k.Token)
-		if !k.Held {
+		switch {
+		case !k.Held:
 			p.Cooling++
-		} else if k.Renewals > 0 {
+		case k.Reserved:
+			p.Reserved++
+		case k.Renewals > 0:
 			p.Renewed++
 		}
 	})
@@ -131,6 +134,10 @@ func (a *lockRoutes) releaseAll(w http.ResponseWriter, r *http.Request) error {
 	)
 	result.Excluded = a.eachSelected(s, func(k *service.Key) {
 		if k.Token > highest {
+			return
+		}
+		if k.Reserved && body.now == "" {
+			result.Reserved++
 			return
 		}
 		if s.client != "" && !isClient(k.Holder, s.client) {

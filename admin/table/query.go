@@ -147,7 +147,7 @@ func (q *Query) MatchesKey(key string) bool {
 // expires. A renewed lock only matches once half of its lease has passed without a renewal.
 // Otherwise, healthy locks with short leases would appear and disappear all the time.
 func (q *Query) expiresFrom(r *Row) int64 {
-	if r.Renewals > 0 {
+	if r.Renewals > 0 && !r.Reserved {
 		return r.Deadline - min(q.Expiring, r.Lease/2)
 	}
 	return r.Deadline - q.Expiring

@@ -27,6 +27,7 @@ type Row struct {
 	Cooling    bool  // the key cools down until Deadline, and Token is its last one
 	Holders    int   // as in service.Key
 	lock.Share
+	Reserved  bool // it needs no renewals, and ends at Deadline
 	Stoppable bool
 	Stop      *lock.Stop // nil unless the holder was asked to stop
 	Paused    bool       // the key's job is paused
@@ -37,7 +38,7 @@ func rowOf(k *service.Key, now int64) *Row {
 	r := &Row{
 		Key: k.Key, Held: k.Held, InProgress: k.InProgress, Token: k.Token, Owner: k.Owner, Holder: k.Holder,
 		Lease: ms(k.Lease), Renewals: k.Renewals, Waiters: k.Waiters, Holders: k.Holders, Share: k.Share,
-		Stoppable: k.Stoppable, Stop: k.Stop, Paused: k.Pause != nil, Source: k.Source,
+		Stoppable: k.Stoppable, Stop: k.Stop, Paused: k.Pause != nil, Source: k.Source, Reserved: k.Reserved,
 	}
 	if k.Held {
 		r.Granted, r.Deadline = now-ms(k.HeldFor), now+ms(k.Left)
@@ -79,6 +80,8 @@ type Form struct {
 
 	Note   string `json:"note,omitempty"`
 	Source string `json:"source,omitempty"`
+	// Reserved means that the grant is a reservation, which needs no renewals, and ends after Expires.
+	Reserved bool `json:"reserved,omitempty"`
 
 	Stoppable bool       `json:"stoppable,omitempty"`
 	Stop      *jobs.Stop `json:"stop,omitempty"`
@@ -93,7 +96,7 @@ func (r *Row) Form(now int64) Form {
 		f.Token, f.Owner = strconv.FormatUint(r.Token, 10), strconv.FormatUint(r.Owner, 10)
 		f.Client, f.Address = r.Holder.Name, r.Holder.Addr
 		f.Holders, f.Slots, f.Note, f.Source = r.Holders, r.Slots, r.Note, r.Source
-		f.Stoppable, f.Stop = r.Stoppable, jobs.StopOf(r.Stop)
+		f.Stoppable, f.Stop, f.Reserved = r.Stoppable, jobs.StopOf(r.Stop), r.Reserved
 		f.HeldFor, f.Lease, f.Expires, f.Renewals = now-r.Granted, r.Lease, r.Deadline-now, r.Renewals
 	}
 	if r.Cooling {

@@ -3,6 +3,7 @@ package history
 import (
 	"slices"
 
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
@@ -10,7 +11,7 @@ import (
 
 // silenceBeforeExpiry returns Event.Silence. The outages must be sorted, the oldest first.
 func (e *Event) silenceBeforeExpiry(outages []Outage) units.Millis {
-	if e.Kind != events.Expired || e.Lease == 0 {
+	if e.Kind != events.Expired || e.Lease == 0 || e.wasReservation() {
 		return 0
 	}
 	if e.Renewals == 0 {
@@ -26,8 +27,16 @@ func (e *Event) silenceBeforeExpiry(outages []Outage) units.Millis {
 	return min(e.Held, (e.At - renewed).Millis())
 }
 
+// wasReservation reports whether e is the expiry of a lock that no process had to renew.
+func (e *Event) wasReservation() bool {
+	return e.Kind == events.Expired && service.IsReservation(e.Lease.Duration())
+}
+
 // LastHeard says when the holder of an expired lock last showed that it was alive. It returns a sentence, or "" if that is unknown.
 func (e *Event) LastHeard() string {
+	if e.wasReservation() {
+		return "It was a reservation, which ended without a release."
+	}
 	if e.Silence == 0 {
 		return ""
 	}

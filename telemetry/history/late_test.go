@@ -263,6 +263,14 @@ func TestAnExpirySaysWhenItsHolderWasLastHeardFrom(t *testing.T) {
 	}
 }
 
+func TestTheEndOfAReservationBlamesNeitherItsHolderNorAnOutage(t *testing.T) {
+	list := []Event{{At: 1000e6, Kind: events.Expired, Held: 600_000, Lease: 600_000, Unrenewed: 600_000, Renewals: 1}}
+	nameOutages(list, []Outage{{From: 500e6, To: 990e6}})
+	if got := list[0].LastHeard(); got != "It was a reservation, which ended without a release." || list[0].Outage != nil {
+		t.Errorf("got %q and the outage %v", got, list[0].Outage)
+	}
+}
+
 func TestWorkThatWasStillRunningIsNeverCleared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := locks{Store: New(mib)}

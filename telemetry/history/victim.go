@@ -78,7 +78,7 @@ func (e *Event) failedWithLeaseLeft(s silence) bool {
 // Holders renew after a third of their lease. "ticketing run" interrupts its command after about four fifths of it. A library
 // works until its end, and reports a failure.
 func (e *Event) fatalOutage() units.Micros {
-	if e.Lease == 0 || e.Stopped {
+	if e.Lease == 0 || e.Stopped || e.wasReservation() {
 		return 0
 	}
 	lease, d := e.Lease.Micros(), e.Details.For(e.Kind)

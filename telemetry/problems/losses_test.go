@@ -94,6 +94,17 @@ func TestALossHasItsRecordedReason(t *testing.T) {
 	}
 }
 
+func TestAReservationThatEndsIsNoFailedRenewal(t *testing.T) {
+	var s scene
+	h := s.expire("ci", 1, 10, 280)
+	h.Renewals, h.Lease = 1, 270*second
+	p := s.onlyProblem(t)
+	const want = "ci neither released nor extended its reservation, so it ended after 4 min 30 s."
+	if got := p.Parts[0].Cause(); got != want || !strings.Contains(p.Advice(), "pipeline") {
+		t.Errorf("got %q and %q", got, p.Advice())
+	}
+}
+
 func TestTheReasonIsThatOfMostOfTheCulpritsLosses(t *testing.T) {
 	for name, c := range map[string]struct {
 		reasons []LossReason

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
@@ -30,6 +31,8 @@ func (c *Cause) lossText() string {
 		text = who + " lost its lock, because the server refused its client token"
 	case c.Kind == GaveUp:
 		text = who + " gave up its lock, because it couldn't renew it or had reached its maximum hold time"
+	case c.isReservation():
+		text = who + " neither released nor extended its reservation, so it ended after " + spoken(c.Lease)
 	case c.Kind == NoRenewal:
 		text = who + " didn't renew in time, so its lease" + c.leaseText() + " expired"
 		if c.Renewals > 0 {
@@ -61,6 +64,10 @@ func (c *Cause) lossText() string {
 	// The server can't tell for how much of that time the process stood still.
 	return fmt.Sprintf("%s; it was still alive %s after its lock had ended, and %s had the lock meanwhile",
 		text, spoken(c.LateBy), other)
+}
+
+func (c *Cause) isReservation() bool {
+	return c.Kind == NoRenewal && service.IsReservation(c.Lease.Duration())
 }
 
 func (l Loss) lastedText(preposition string) string {
@@ -192,6 +199,8 @@ var adviceByLoss = map[LossReason]string{
 // endingAdvice returns the advice that the record of a lost lock or a failed run allows, or "".
 func (c *Cause) endingAdvice() string {
 	switch {
+	case c.isReservation():
+		return "Check whether the pipeline died before its release, or needed a longer reservation."
 	case c.Kind == NoRenewal, c.Kind == GaveUp:
 		return adviceByLoss[c.Why]
 	case c.Kind != Exit:

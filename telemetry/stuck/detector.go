@@ -208,7 +208,7 @@ func (l *leadership) forget(h hold) {
 
 // judge decides whether a hold that has caused timeouts makes its lock stuck.
 func (l *leadership) judge(grant service.Key, s suspect, now time.Time) (found Lock, isStuck bool) {
-	if grant.HeldFor < minHold {
+	if grant.HeldFor < minHold || grant.Reserved {
 		return found, false
 	}
 	heldSince := now.Add(-grant.HeldFor)

@@ -75,11 +75,11 @@ export function ordering(query) {
 
 /**
  * Says how long a lease has gone without a renewal, or returns '' during its first half, in which the libraries renew it.
- * It doesn't call a renewal overdue, because some clients never renew.
- * @param {{lease_ms: number}} row @param {number} left ms until the lease ends
+ * It doesn't call a renewal overdue, because some clients never renew. A reservation needs no renewals.
+ * @param {{lease_ms: number, reserved?: boolean}} row @param {number} left ms until the lease ends
  */
-export function renewalNote({ lease_ms }, left) {
-  return left > lease_ms / 2 ? '' : `No renewal in the last ${running(lease_ms - left)}`;
+export function renewalNote({ lease_ms, reserved }, left) {
+  return reserved || left > lease_ms / 2 ? '' : `No renewal in the last ${running(lease_ms - left)}`;
 }
 
 /** The rows in view, updated by the feed. */

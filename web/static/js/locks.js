@@ -42,7 +42,8 @@ export function LeaseLeft({ of: row }) {
   const bar = html`<div class="bar wider ${renewalNote(row, left) ? 'warn' : ''}" aria-hidden="true">
     <i style=${{ width: `${Math.min(100, (100 * left) / row.lease_ms)}%` }}></i>
   </div>`;
-  return html`<div class="lease-left">${row.held && bar}<${TimeLeft} of=${row} /></div>`;
+  const lease = row.reserved ? html`<span class="badge">reserved</span>` : row.held && bar;
+  return html`<div class="lease-left">${lease}<${TimeLeft} of=${row} /></div>`;
 }
 
 /** Explains how to acquire the first lock. @param {{title?: string}} props */

@@ -69,6 +69,7 @@ export async function repeat(step, onWait, byClient = false) {
       remaining = progress.remaining;
       byClientToken = progress.by_client_token ?? false;
       if (remaining === 0 && unconfirmed > 0) throw lostTrack(locks(unconfirmed));
+      if (remaining === 0 && progress.reserved) throw reservationsStay(released, progress.reserved);
       if (remaining === 0 && released === 0 && firstWasLost && byClient) throw lostTrack('the locks');
       if (remaining === 0) return released;
       answered = performance.now();
@@ -96,12 +97,21 @@ const lostTrack = (subject) =>
       'Check the list of locks, and release what remains by its holder’s name or by its key.',
   });
 
+/** @param {number} released @param {number} reserved */
+const reservationsStay = (released, reserved) =>
+  new Problem(409, {
+    code: 'rejected',
+    message: `released ${locks(released)}, but not ${locks(reserved)} with a reservation`,
+    hint: 'Make sure that their work has stopped, and then release them at once.',
+  });
+
 /**
  * The dialog of a release. If it is closed early, the release goes on, and a notice gives the result.
- * @param {Omit<import('./dialog.js').Action<number>, 'send'> & {step: Step, onClose: () => void, onDone: () => void}} props
+ * @param {Omit<import('./dialog.js').Action<number>, 'send'> & {step: Step, atOnce?: boolean, onClose: () => void,
+ *   onDone: () => void}} props atOnce: there is no holder to wait for
  */
-function ReleaseDialog({ step, onClose, ...action }) {
-  const [now, setNow] = useState(false);
+function ReleaseDialog({ step, atOnce = false, onClose, ...action }) {
+  const [now, setNow] = useState(atOnce);
   const [freeAt, setFreeAt] = useState(0);
   const isOpen = useRef(true);
   useEffect(
@@ -127,7 +137,7 @@ function ReleaseDialog({ step, onClose, ...action }) {
   };
   const close = () => isOpen.current && onClose();
   const choice = html`<label class="check">
-      <input type="checkbox" name="now" checked=${now} onChange=${() => setNow(!now)} />
+      <input type="checkbox" name="now" checked=${now} disabled=${atOnce} onChange=${() => setNow(!now)} />
       Release at once, without waiting
     </label>
     ${now && html`<p class="wrong">Make sure that the work has stopped, or two clients can work at the same time.</p>`}`;
@@ -149,16 +159,18 @@ function Waiting({ until }) {
 export function ReleaseOne({ of: grant, onClose, onDone }) {
   const { key, token } = grant;
   const canStop = grant.stoppable && !grant.stop;
+  const effect = grant.reserved
+    ? `It is reserved for another ${duration(grant.expires_in_ms)}. A reservation has no process that could be told ` +
+      'to stop, so the server can only release it at once.'
+    : 'The server refuses its next renewal, and frees the lock when the holder has stopped or its lease of ' +
+      `${duration(grant.lease_ms)} has run out.`;
   const says = html`<p><${Key} of=${key} whole link=${false} /></p>
-    <p>
-      <b>${whoText(grant)}</b> holds this lock with fencing token <code>${token}</code>. The server refuses its next
-      renewal, and frees the lock when the holder has stopped or its lease of ${duration(grant.lease_ms)} has run out.
-    </p>
+    <p><b>${whoText(grant)}</b> holds this lock with fencing token <code>${token}</code>. ${effect}</p>
     ${canStop && html`<p><b>Try Stop first:</b> it gives this holder time to clean up.</p>`}
     <p class="muted">Other holders and later ones keep their locks.</p>`;
   return html`<${ReleaseDialog} title="Force release" path="/actions/force-release" body=${{ key, token }} says=${says}
     typed=${keyText(key)} typedName="key" button="Release lock" done="Lock released." step=${releaseOneStep}
-    onClose=${onClose} onDone=${onDone} />`;
+    atOnce=${grant.reserved} onClose=${onClose} onDone=${onDone} />`;
 }
 
 /** A button with its dialog. @param {{of: Selection, onDone: () => void}} props */
@@ -184,7 +196,7 @@ export function ReleaseAll({ of, onClose, onDone }) {
     </${Dialog}>`;
   }
 
-  const { total, excluded = 0, renewed } = data;
+  const { total, excluded = 0, renewed, reserved = 0 } = data;
   const says = html`<p>This releases <b>${locks(total)}</b> ${which(of)}. Locks granted after this preview are not released.</p>
     ${excluded > 0 && html`<p>Outside your namespaces, ${locks(excluded)} ${excluded === 1 ? 'stays' : 'stay'}.</p>`}
     <dl class="facts">
@@ -192,6 +204,7 @@ export function ReleaseAll({ of, onClose, onDone }) {
       <${Parts} name="Prefixes" list=${data.prefixes} total=${total} />
     </dl>
     ${renewed > 0 && html`<p class="wrong">Holders have renewed ${count(renewed)} of them, and are probably still working.</p>`}
+    ${reserved > 0 && html`<p>Of these, ${locks(reserved)} with a reservation can only be released at once.</p>`}
     <p>The server refuses further renewals, and frees each lock when its holder has stopped or its lease has run out.</p>`;
   const done = (/** @type {number} */ released) => `Released ${locks(released)}.`;
   return html`<${ReleaseDialog} title=${title} path="/actions/release-all" body=${{ ...of, up_to_token: data.up_to_token }}

@@ -92,6 +92,9 @@ export function Lease({ of }) {
   tick.value;
   const left = of.deadline - serverNow();
   if (left <= 0) return html`<span class="badge warn" role="timer" aria-live="off">expiring</span>`;
+  if (of.reserved) {
+    return html`<span title="Until the reservation ends" role="timer" aria-live="off">${running(left)}</span>`;
+  }
   const note = renewalNote(of, left);
   const title = note || `Unless the holder renews its lease of ${duration(of.lease_ms)}`;
   return html`<span class=${note ? 'late' : ''} title=${title} role="timer" aria-live="off">${running(left)}</span>`;

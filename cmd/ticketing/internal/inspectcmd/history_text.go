@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/duration"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
@@ -327,7 +328,9 @@ func details(e *apitypes.TimelineEvent) string {
 	default:
 		list = append(list, "held for "+view.Measured(e.HeldFor))
 	}
-	if e.LastHeard != "" {
+	if service.IsReservation(e.Lease.Duration()) {
+		list = append(list, "its reservation ended without a release")
+	} else if e.LastHeard != "" {
 		list = append(list, "last heard from "+view.Measured(e.Silence)+" before the expiry")
 	}
 	if o := e.Outage; o != nil && e.Key != "" {

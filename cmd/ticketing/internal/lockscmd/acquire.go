@@ -75,8 +75,8 @@ func newAcquire(p *cli.Program) *cobra.Command {
 	}
 	fs := cmd.Flags()
 	cli.DurationVar(fs, &a.reserve, "for", 0, "reserve the lock for this long, 1s to 7d")
-	cli.DurationVar(fs, &a.order.Lease, "lease", 0, "let the lock expire after this time unless you renew it, 1s to 250s")
-	cli.TextVar(fs, &a.order.Note, "note", "TEXT", "tell those who wait for the lock what it is for, such as a pipeline's URL")
+	cli.DurationVar(fs, &a.order.Lease, "lease", 0, "let the lock expire after this time unless renewed, 1s to 250s")
+	cli.TextVar(fs, &a.order.Note, "note", "TEXT", "tell others what the lock is for, such as a pipeline's URL")
 	cli.DurationVar(fs, &a.order.Wait, "wait", lockcli.DefaultWait, "how long to wait for the lock, up to 365d")
 	fs.BoolVar(&a.try, "try", false, "give up at once if the lock is held; same as --wait 0s")
 	cli.NotBoth(cmd, "for", "lease")
@@ -94,6 +94,10 @@ func (a *acquisition) checkFlags(cmd *cobra.Command) error {
 	}
 	if err := checkReserve(cmd, a.reserve); err != nil {
 		return err
+	}
+	if a.order.Lease > wire.MaxLease*time.Second {
+		err := fmt.Errorf("invalid --lease %s: must be 1s to 250s; for a longer lock, use --for", a.order.Lease)
+		return cli.UsageFault(cmd, err)
 	}
 	if a.order.Wait < 0 || a.order.Wait > wire.MaxLongWait {
 		return cli.UsageFault(cmd, fmt.Errorf("invalid --wait %s: must be 0s to 365d", a.order.Wait))
@@ -189,7 +193,8 @@ func (a *acquisition) giveBack(ctx context.Context, token uint64, f *cli.Fault) 
 	case errors.Is(err, client.ErrNotCurrent):
 		f.Means = "The lock is no longer held."
 	default:
-		f.Means = "The lock could not be released, and may stay held for as long as you asked for: " + cli.Printable(err.Error())
+		f.Means = "The lock could not be released, and may stay held for as long as you asked for: " +
+			cli.Printable(err.Error())
 		f.Todo = fmt.Sprintf("Release it when a server answers: %s %d", view.CommandFor("release", a.key), token)
 	}
 	return f

@@ -85,7 +85,7 @@ func (r *forcedRelease) releaseOne(ctx context.Context) error {
 			return nil
 		case isProblem && p.Code == answer.StaleToken && r.lostAnswer != nil:
 			// A token with a typo gets the same answer, so show what has become of the key.
-			fmt.Fprintf(r.call.Cmd.ErrOrStderr(), "the first request got no answer, and now %s\n", cli.Printable(p.Message))
+			fmt.Fprintln(r.call.Cmd.ErrOrStderr(), "the first request got no answer, and now", cli.Printable(p.Message))
 			return nil
 		default:
 			return r.explain(err)

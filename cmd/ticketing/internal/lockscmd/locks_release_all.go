@@ -77,6 +77,9 @@ func previewRelease(ctx context.Context, c *admincli.Call, of admincli.Fields) e
 	if p.Renewed > 0 {
 		fmt.Fprintf(&b, "WARNING: holders have renewed %d of them, and are probably still working\n", p.Renewed)
 	}
+	if p.Reserved > 0 {
+		fmt.Fprintf(&b, "reservations among them, which only --now ends: %d\n", p.Reserved)
+	}
 	printUsage(&b, "LOCKS", p.UsageSummary)
 	fmt.Fprintf(&b, "\nNothing was released. To release these locks, repeat the command with: --up-to-token %s", cli.Printable(p.UpToToken))
 	return c.Show(p, b.String())
@@ -117,10 +120,15 @@ func releasePreviewed(ctx context.Context, c *admincli.Call, of admincli.Fields,
 			fmt.Fprintf(c.Cmd.ErrOrStderr(), "released %d locks so far, %d remain\n", total, r.Remaining)
 		case unconfirmed > 0:
 			return unmatched(fmt.Errorf("cannot confirm the release of %d of %d locks", unconfirmed, total+unconfirmed))
+		case r.Reserved > 0:
+			err := fmt.Errorf("released locks: %d; reservations that stay: %d", total, r.Reserved)
+			return cli.NewFault(exitcode.Degraded, err,
+				"A reservation has no process that could be told to stop.",
+				"Make sure that their work has stopped, and repeat the command with --now.")
 		case total == 0 && release.lostAnswer != nil && of["client"] != "":
-			return unmatched(errors.New("cannot confirm the release: the first request got no answer, and no locks match now"))
+			return unmatched(errors.New("cannot confirm the release: its first answer was lost, and no locks match now"))
 		case total == 0 && release.lostAnswer != nil:
-			return c.Show(r, "the first request got no answer, and now no matching lock is left"+excludedText(r.Excluded))
+			return c.Show(r, "the first answer was lost, and no matching lock is left"+excludedText(r.Excluded))
 		case total == 0 && r.Excluded == 0:
 			return c.Show(r, "nothing was released: no matching lock has a token up to "+of["up_to_token"]+". To see newer ones, leave out --up-to-token")
 		default:
@@ -134,5 +142,6 @@ func releasePreviewed(ctx context.Context, c *admincli.Call, of admincli.Fields,
 func unmatched(err error) *cli.Fault {
 	return cli.NewFault(exitcode.Indeterminate, err,
 		"They may still be held. After a failover, the leader can't match locks to a client token.",
-		`Check "ticketing locks list". If they are held, start again with their holder's name or IP address as --client.`)
+		`Check "ticketing locks list". `+
+			"If they are held, start again with their holder's name or IP address as --client.")
 }

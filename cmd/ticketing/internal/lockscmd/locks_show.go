@@ -69,8 +69,13 @@ func keyText(k *apitypes.KeyDetails) string {
 		fmt.Fprintf(t, "token\t%s\n", row.Token)
 		fmt.Fprintf(t, "holder\t%s\n", cli.Printable(cmp.Or(row.Client, "-")))
 		fmt.Fprintf(t, "address\t%s\n", cli.Printable(cmp.Or(row.Address, "-")))
-		fmt.Fprintf(t, "connection\t%s\n", cli.Printable(cmp.Or(k.Holder.Connection, "closed, or on another node")))
-		fmt.Fprintf(t, "lease\texpires in %s, renewed %d times\n", view.Measured(row.Expires), row.Renewals)
+		if row.Reserved {
+			end := view.ZonedTime(time.UnixMilli(k.Now+row.Expires), time.Local)
+			fmt.Fprintf(t, "reserved\tfor another %s, until %s\n", view.Measured(row.Expires), end)
+		} else {
+			fmt.Fprintf(t, "connection\t%s\n", cli.Printable(cmp.Or(k.Holder.Connection, "closed, or on another node")))
+			fmt.Fprintf(t, "lease\texpires in %s, renewed %d times\n", view.Measured(row.Expires), row.Renewals)
+		}
 		if row.Note != "" {
 			fmt.Fprintf(t, "note\t%s\n", cli.Printable(strconv.Quote(row.Note)))
 		}

@@ -36,7 +36,7 @@ function Sentences({ hold, current }) {
   const to = current ? undefined : Math.ceil(hold.until);
   const { data } = useApi('/timeline', name ? { client: name, from, to, limit } : null, current ? interval : 0);
   const meanwhile = useMemo(() => meanwhileText(hold, data?.events ?? []), [data]);
-  const renewals = (current ?? hold.end)?.renewals ?? 0;
+  const renewals = hold.reserved ? 0 : ((current ?? hold.end)?.renewals ?? 0);
   if (renewals === 0 && !meanwhile) return null;
 
   const ending = hold.end?.kind === 'expired' && ' before its lease expired';

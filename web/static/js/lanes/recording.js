@@ -16,6 +16,7 @@ import { pastEvent, startOf } from '../history/entry.js';
  * @property {Api.PastEvent} acquire the event that ended the wait. Its kind is "waiting" while the client is in the queue
  * @property {Api.PastEvent} [end] the event that ended the hold
  * @property {number} [deadline] when the lease expires, as far as that is known
+ * @property {boolean} [reserved] the hold is a reservation, as of the key's last state
  * @property {number[]} renewals the times of the renewals that the page has seen
  */
 
@@ -242,6 +243,7 @@ export class Recording {
       if (!turn || turn.end) continue; // a live event was quicker than this state
       turn.until = Math.max(turn.decided, now);
       turn.deadline = now + holder.expires_in_ms;
+      turn.reserved = holder.reserved;
       this.holding.add(turn);
       this.leaseSeconds.add(Math.ceil(holder.lease_ms / 1000));
     }

@@ -30,6 +30,7 @@ export function turnText(turn, isOngoing) {
 
   const wait = acquire.waited_ms > 0 ? ` It had waited ${waitText(acquire)}.` : '';
   if (isOngoing) {
+    if (turn.reserved) return `${who} has held the lock since ${at(turn.decided)}, and has reserved it.${wait}`;
     const lease = deadline ? ` Its lease expires at ${at(deadline)} unless it is renewed.` : '';
     return `${who} has held the lock since ${at(turn.decided)}.${lease}${wait}`;
   }

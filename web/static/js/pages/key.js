@@ -81,7 +81,7 @@ export function KeyPage() {
   const head = html`<span class="name"><${Key} of=${key} whole link=${false} /></span>`;
   return html`<${Title} title=${keyText(key)} head=${head} question=${data && presentText(data)}>
       ${data?.job && html`<a class="button" href=${href('/job', { key })}>Show job</a>`}
-      <${StopButton} of=${hasOneHolder ? stopTarget(data, data.row) : undefined} onDone=${reload} />
+      <${StopButton} of=${hasOneHolder && !data.row.reserved ? stopTarget(data, data.row) : undefined} onDone=${reload} />
       ${mayRelease && html`<button type="button" class="danger" onClick=${() => release(data.row)}>Force release…</button>`}
       ${mayEndCooldown && button('End cooldown…', endCooldown(key, data))}
     </${Title}>
@@ -105,6 +105,7 @@ export function KeyPage() {
 function presentText({ row, pause, queue_total: queued }) {
   const queue = queued > 0 ? `, with ${count(queued)} in the queue` : '';
   if (row.holders) return `Held now by ${row.holders === 1 ? 'one client' : `${count(row.holders)} clients`}${queue}`;
+  if (row.reserved) return `Reserved now${queue}`;
   if (row.held || row.in_progress) return `Held now${queue}`;
   if (pause) return 'Its job is paused';
   return row.cooldown_ms ? `Cooling down${queue}` : 'Not held now';
@@ -193,21 +194,22 @@ function Holder({ of: d, at }) {
   const connection = d.holder.connection
     ? 'open'
     : html`<span class="muted">Unknown. The holder may use a proxy or another node, or may have disconnected.</span>`;
+  const renewing = html`<dt>Connection</dt><dd>${connection}</dd>
+    <dt>Renewed</dt><dd>${times(row.renewals)}<div class="late">${renewalNote(row, left)}</div></dd>`;
   return html`<div class="lease">
     <div>
       <div class="held">${running(held)}</div>
       <span class="muted">held since ${moment(new Date(Date.now() - held), new Date())}</span>
     </div>
     <${StopNote} of=${d.row.stop} pending />
-    <${LeaseBar} of=${row} left=${left} />
+    ${row.reserved ? html`<${Reservation} left=${left} />` : html`<${LeaseBar} of=${row} left=${left} />`}
     <dl class="facts">
       <dt>Client</dt><dd>${client}</dd>
       ${d.row.source && html`<dt>Acquired in</dt><dd class="mono"><${Name} of=${d.row.source} whole /></dd>`}
       ${d.row.note && html`<dt>Note</dt><dd><${Name} of=${d.row.note} whole /></dd>`}
       <dt>Address</dt><dd class="mono">${d.holder.address || '–'}</dd>
       ${d.holder.subject && html`<dt>Certificate</dt><dd>${d.holder.subject}</dd>`}
-      <dt>Connection</dt><dd>${connection}</dd>
-      <dt>Renewed</dt><dd>${times(row.renewals)}<div class="late">${renewalNote(row, left)}</div></dd>
+      ${!row.reserved && renewing}
       <dt>Fencing token</dt><dd class="mono">${d.row.token}</dd>
     </dl>
   </div>`;
@@ -274,6 +276,15 @@ function Cooldown({ of: d, at }) {
       <dt>Last fencing token</dt><dd class="mono">${d.row.cooldown_token}</dd>
     </dl>
   </div>`;
+}
+
+/** @param {{left: number}} props */
+function Reservation({ left }) {
+  const end = moment(new Date(Date.now() + left), new Date());
+  return html`<p data-reservation>
+    Reserved for another <b>${running(left)}</b>, until ${end}.${' '}
+    <span class="muted">It needs no running process, and can be extended or released with its fencing token.</span>
+  </p>`;
 }
 
 /** The remaining time of the lease as a bar. @param {{of: import('../feed-rows.js').Timed, left: number}} props */

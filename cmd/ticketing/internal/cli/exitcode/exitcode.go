@@ -66,7 +66,8 @@ var OfAdmin = []Meaning{
 	{"5", "indeterminate: the result is unknown; the change may have been made, or may still be made"},
 	{"7", "rejected: the server does not allow the change, for the reason printed; nothing was changed"},
 	{"8", `needs attention: "ticketing status" found a problem although locks are being granted, ` +
-		`"ticketing locks stop" couldn't confirm that the work ended, or "ticketing jobs" changed only some of the selected jobs`},
+		`"ticketing locks stop" couldn't confirm that the work ended, "ticketing locks release-all" left reservations, ` +
+		`or "ticketing jobs" changed only some of the selected jobs`},
 	{"128+n", "interrupted by signal n; nothing was changed"},
 }
 

@@ -25,3 +25,10 @@ func TestAClockErrorIsNotBlamedOnThisMachine(t *testing.T) {
 		t.Errorf("exit code %d, advice %q", f.Exit, f.Todo)
 	}
 }
+
+func TestARenewalThatAGracePeriodEndsSaysSo(t *testing.T) {
+	f := RenewFault(t.Context(), fmt.Errorf("renew: %w: %w", client.ErrNotCurrent, client.ErrGracePeriod))
+	if f.Exit != exitcode.NotCurrent || !strings.Contains(f.Means, "grace period") {
+		t.Errorf("got %d and %+v", f.Exit, f.Advice)
+	}
+}

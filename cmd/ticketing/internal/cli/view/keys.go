@@ -5,6 +5,7 @@ package view
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -45,8 +46,15 @@ func PrintKeys(b *strings.Builder, title string, keys []table.Form) {
 		if k.Holders > 0 {
 			holder += " (" + LockMode(k.Slots) + ")"
 		}
-		fmt.Fprintf(t, "%s\t%d\t%s\t%s\t%s\t%d\t%s\t%s\n", cli.Printable(k.Key), k.Waiters,
-			holder, cli.Printable(cmp.Or(k.Address, "-")), Measured(k.HeldFor), k.Renewals, Measured(k.Expires), k.Token)
+		renewals, note := strconv.FormatUint(k.Renewals, 10), ""
+		if k.Reserved {
+			renewals = "reserved"
+		}
+		if k.Reserved && k.Note != "" { // its holder's name is that of a process that has ended
+			note = "  note " + cli.Printable(strconv.Quote(k.Note))
+		}
+		fmt.Fprintf(t, "%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\n", cli.Printable(k.Key), k.Waiters, holder,
+			cli.Printable(cmp.Or(k.Address, "-")), Measured(k.HeldFor), renewals, Measured(k.Expires), k.Token+note)
 	}
 }
 
