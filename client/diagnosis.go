@@ -61,7 +61,7 @@ func (c *call) tellsOfEnd() bool {
 		return false
 	}
 	isDelayed := t.workEnded != 0 && c.sentAt.mono-t.workEnded >= notableIdle
-	isTimelySuccess := t.endedInTime && c.with.Outcome == Succeeded
+	isTimelySuccess := t.endedInTime && c.with.followsSuccess()
 	return t.gaveUp || isDelayed || isTimelySuccess
 }
 
@@ -97,8 +97,14 @@ func (c *call) addDiagnosis(x *wire.Fields) {
 	}
 }
 
+// mayCountLate reports whether a server can still record a release of t, whose lock is lost. "ticketing run" may learn
+// only after a pause that its command had succeeded in time.
+func (t *Ticket) mayCountLate(options ReleaseOptions) bool {
+	return t.endedInTime && options.followsSuccess() && !t.statedEnd.Load().isExplained()
+}
+
 // releaseLost tells the server, once, that the work under a lost lock has ended. It drops the options, unless
-// they report remote work: the server still has the lock while an admin's release waits, and can bar a takeover.
+// they bar a takeover: the server still has the lock while an admin's release waits.
 func (b *Broker) releaseLost(t *Ticket, options ReleaseOptions) {
 	if !t.owesRelease || b.closed {
 		return
@@ -111,8 +117,8 @@ func (b *Broker) releaseLost(t *Ticket, options ReleaseOptions) {
 		return
 	}
 	c.token, c.isLate = t.token, true
-	leavesRemoteWork := options.Outcome != Succeeded && options.Code&wire.ExitRemoteWork != 0
-	if !leavesRemoteWork {
+	barsTakeover := options.Outcome != Succeeded && options.Code&(wire.ExitRemoteWork|wire.ExitStoppedChildren) != 0
+	if !barsTakeover {
 		options = ReleaseOptions{}
 	}
 	c.setRelease(t, options, t.trace)

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -154,10 +155,12 @@ func refusal(r wire.Reply) *fault {
 		return &fault{kind: cooldownKind(x.Cooldown)}
 	case r.Op == wire.OpBusy && x.Code == wire.CodeCrowded:
 		return &fault{kind: ErrBusy, cause: errCrowded}
-	case r.Op == wire.OpBusy && x.Message != "":
-		return &fault{kind: ErrBusy, detail: fmt.Sprintf("reason %q; %s", x.Code, printable(x.Message))}
 	case r.Op == wire.OpBusy:
-		return &fault{kind: ErrBusy, detail: fmt.Sprintf("reason %q; try again later", x.Code)}
+		detail := fmt.Sprintf("reason %q; %s", x.Code, cmp.Or(printable(x.Message), "try again later"))
+		if x.Code == wire.CodeGracePeriod {
+			return &fault{kind: ErrBusy, cause: clienthook.GracePeriodError(detail)}
+		}
+		return &fault{kind: ErrBusy, detail: detail}
 	}
 	return replyFaults[r.Op]
 }

@@ -54,6 +54,11 @@ func (o ReleaseOptions) check(key string, shared bool) error {
 	return nil
 }
 
+// followsSuccess reports whether the work has succeeded, or at least the command of "ticketing run" has.
+func (o ReleaseOptions) followsSuccess() bool {
+	return o.Outcome == Succeeded || o.Outcome == CutShort || o.Code&wire.ExitStoppedChildren != 0
+}
+
 // setRelease gives the release c its options. t is nil if the caller only has the token.
 func (c *call) setRelease(t *Ticket, o ReleaseOptions, trace *traceParent) {
 	c.with, c.trace, c.released = o, trace, t

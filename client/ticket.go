@@ -339,8 +339,13 @@ func (r *ticketRelease) attempt(ctx context.Context) error {
 		return nil
 	case ticketNotCurrent:
 		t.b.mu.Lock()
+		mayCount := t.mayCountLate(options)
+		t.owesRelease = t.owesRelease && !mayCount
 		t.b.releaseLost(t, options)
 		t.b.unlock()
+		if mayCount {
+			break
+		}
 		f := t.notCurrent()
 		return &callError{op: "release", key: t.key, fault: *f}
 	case ticketDetached:

@@ -57,6 +57,11 @@ var ErrClosedAtOnce = errors.New("the server closed the connection before its ch
 // ErrNoToken marks client.ErrAuthFailed if the client has no token at all.
 var ErrNoToken = errors.New("the server requires a client token, but none is set")
 
+// GracePeriodError is the cause of client.ErrBusy if the server is in a grace period. It has the server's explanation.
+type GracePeriodError string
+
+func (e GracePeriodError) Error() string { return string(e) }
+
 // TransientError wraps an error of Query or Linker.Open after which another attempt may succeed.
 type TransientError struct{ Err error }
 
