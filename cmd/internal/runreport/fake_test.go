@@ -230,13 +230,17 @@ func (w *world) take(name string, r wire.Request, out chan<- []byte) {
 		out <- wire.Reply{Op: wire.OpFailed, Owner: r.Owner, Ext: &wire.Fields{Code: w.failure}}.Append(nil)
 		return
 	}
-	if r.Op == wire.OpRelease && r.Token != w.held {
+	isLate := r.Op == wire.OpRelease && r.Token != w.held
+	if isLate && (!r.Ext.InTime || r.Ext.Idle == 0) {
 		out <- wire.Reply{Op: wire.OpNotCurrent, Owner: r.Owner, Text: r.Key, Token: r.Token, Ext: new(wire.Fields)}.Append(nil)
 		return
 	}
 	w.arrivals = append(w.arrivals, arrival{*r.Ext, name, r.Key, time.Now()})
 	if !w.mute {
 		answer := &wire.Fields{Intervention: wire.Intervention{Stop: w.stop}}
+		if isLate {
+			answer.Code = wire.CodeLate
+		}
 		out <- wire.Reply{Op: r.Op, Owner: r.Owner, Text: r.Key, Token: r.Token, Ext: answer}.Append(nil)
 	}
 }

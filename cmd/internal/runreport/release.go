@@ -3,6 +3,7 @@ package runreport
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +17,8 @@ const (
 	releaseSuffix = "-release"
 	// storeTime limits HandOver.
 	storeTime = 5 * time.Second
+	// awaitPause is the time between two looks of AwaitRelease.
+	awaitPause = 50 * time.Millisecond
 )
 
 // Release is the result of a run with a lock that no server has confirmed.
@@ -24,6 +27,8 @@ type Release struct {
 	Token uint64
 	With  client.ReleaseOptions
 	Ago   time.Duration // since the run ended
+
+	InTime bool // the work ended within its lease, so that the result can count although it arrives later
 }
 
 // HandOver stores a release, and starts a sender for it.
@@ -59,7 +64,7 @@ func (m *Machine) handOver(release Release) error {
 	r := &result{name: m.Client.Name, key: release.Key, token: release.Token, ended: m.clock.now()}
 	r.ended.Wall, r.ended.Uptime = r.ended.Wall.Add(-release.Ago), r.ended.Uptime-release.Ago
 	r.setOutcome(release.With)
-	r.fields.Cooldown = release.With.Cooldown
+	r.fields.Cooldown, r.fields.InTime = release.With.Cooldown, release.InTime
 	order := m.order(s, to).ofReleases()
 	order.unsynced, err = s.put(order.destination, r, true)
 	if err != nil {
@@ -90,6 +95,30 @@ func (m Machine) SendReleases() (stop func()) {
 	}
 }
 
+// AwaitRelease returns when no release of key is stored, or when ctx ends, even if the disk hangs.
+func (m Machine) AwaitRelease(ctx context.Context, key string) {
+	gone := make(chan struct{})
+	go func() {
+		defer close(gone)
+		s, order := m.openExisting()
+		if s == nil {
+			return
+		}
+		defer s.close()
+		hasKey := func(e entry) bool {
+			r, err := s.load(e)
+			return isGone(err) || err == nil && r.key == key // a sender may have just renamed it
+		}
+		for ctx.Err() == nil && slices.ContainsFunc(s.results(order.ofReleases().destination), hasKey) {
+			sleep(ctx, awaitPause)
+		}
+	}()
+	select {
+	case <-gone:
+	case <-ctx.Done():
+	}
+}
+
 func (o Order) ofReleases() Order {
 	o.destination += releaseSuffix
 	return o
@@ -111,12 +140,18 @@ func mayNotBeRecorded(r *result) string {
 		r.key, r.ended.Wall.Format(time.RFC3339), errLockEnded)
 }
 
+// noCooldown returns the note for a release that was recorded after its lease.
+func noCooldown(r *result) string {
+	return fmt.Sprintf("the result of %q from %s is recorded, but no cooldown began, because %v",
+		r.key, r.ended.Wall.Format(time.RFC3339), errLockEnded)
+}
+
 // releaseAt returns the fields of a stored release for a later moment.
 func (r *result) releaseAt(now moment) wire.Fields {
 	x, ago := r.fields, min(now.since(r.ended), wire.MaxLongWait).Truncate(time.Millisecond)
 	x.Cooldown = max(x.Cooldown-ago, 0)
 	if x.Exit&wire.ExitRemoteWork == 0 { // otherwise the work may have overlapped the next holder's
-		x.Idle = ago
+		x.Idle = max(ago, time.Millisecond)
 	}
 	return x
 }

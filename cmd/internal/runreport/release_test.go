@@ -3,6 +3,7 @@
 package runreport
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -44,6 +45,41 @@ func TestAReleaseOfAnEndedLockMayHaveBeenRecordedEarlier(t *testing.T) {
 		w.pass(longestQuickPause)
 		if line := w.Resume(); !strings.Contains(line, "may not be recorded") || w.senders != 0 {
 			t.Errorf("got %q, and %d senders", line, w.senders)
+		}
+	})
+}
+
+func TestALateReleaseLeavesANoteOnlyAboutItsCooldown(t *testing.T) {
+	for _, cooldown := range []time.Duration{0, time.Hour} {
+		t.Run(cooldown.String(), func(t *testing.T) {
+			inWorld(t, func(t *testing.T, w *world) {
+				with := client.ReleaseOptions{Outcome: client.Succeeded, Cooldown: cooldown}
+				release := Release{Key: "locked", Token: heldToken + 1, With: with, InTime: true}
+				if err := w.HandOver(release); err != nil {
+					t.Fatal(err)
+				}
+				w.AwaitRelease(t.Context(), "locked")
+				w.wantResults("locked")
+				line := w.Resume()
+				if cooldown == 0 && line != "" || cooldown > 0 && !strings.Contains(line, "no cooldown began") {
+					t.Errorf("got %q", line)
+				}
+			})
+		})
+	}
+}
+
+func TestARunAwaitsOnlyTheReleaseOfItsOwnKey(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.handOver()
+		for key, want := range map[string]time.Duration{"locked": time.Second, "other": 0} {
+			began := time.Now()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			w.AwaitRelease(ctx, key)
+			cancel()
+			if took := time.Since(began); took != want {
+				t.Errorf("%s: waited for %s", key, took)
+			}
 		}
 	})
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // replacedAfter is how long only another cluster must serve before the results of the former one are dropped. Meanwhile, an
@@ -187,7 +189,8 @@ func (s *sender) send(ctx context.Context, l *line, e entry) error {
 	if err != nil {
 		return err
 	}
-	answer, err := l.report(ctx, r.name, r.request(r.fieldsAt(s.clock.now(), e == sent)))
+	fields := r.fieldsAt(s.clock.now(), e == sent)
+	answer, err := l.report(ctx, r.name, r.request(fields))
 	switch {
 	case errors.Is(err, errLockEnded):
 		return s.store.drop(sent, mayNotBeRecorded(r))
@@ -195,7 +198,9 @@ func (s *sender) send(ctx context.Context, l *line, e entry) error {
 		return s.store.drop(sent, notRecorded(r, err))
 	case err != nil:
 		return err
-	case answer.Code != "":
+	case answer.Code == wire.CodeLate && fields.Cooldown > 0:
+		return s.store.drop(sent, noCooldown(r))
+	case answer.Code != "" && answer.Code != wire.CodeLate:
 		return s.store.drop(sent, fmt.Sprintf("a run of %q is recorded, but completes no period: %s", r.key, answer.Message))
 	}
 	return s.store.root.Remove(string(sent))

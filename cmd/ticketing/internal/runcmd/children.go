@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// childrenTime is how long the children of a finished command may work if it has failed, or has no schedule.
+	// childrenTime is how long the children of a finished command may work if it has no schedule.
 	childrenTime = time.Hour
 	// releaseMargin is the time for the release after the children were killed, and for a host whose clock is ahead.
 	releaseMargin = 5 * time.Second
@@ -29,13 +29,13 @@ func (r *runner) setChildren(j *supervisor.Job) {
 		j.Children = supervisor.CleanUp
 	default:
 		j.Children = supervisor.AwaitWork
-		j.ChildrenTime = func(succeeded bool) time.Duration { return r.timeForChildren(time.Now(), succeeded) }
+		j.ChildrenTime = func() time.Duration { return r.timeForChildren(time.Now()) }
 	}
 }
 
-// timeForChildren returns how long the children of a command that has just ended may work. A command that ends right
-// before a scheduled time still leaves them --kill-after.
-func (r *runner) timeForChildren(now time.Time, succeeded bool) time.Duration {
+// timeForChildren returns how long the children of a command that has just succeeded may work. A command that ends
+// right before a scheduled time still leaves them --kill-after.
+func (r *runner) timeForChildren(now time.Time) time.Duration {
 	if r.ticks == nil {
 		return childrenTime
 	}
@@ -46,14 +46,27 @@ func (r *runner) timeForChildren(now time.Time, succeeded bool) time.Duration {
 	// The next run must get the lock before its own wait is over, which with --try is at once.
 	early := max(r.flags.KillAfter+releaseMargin-r.flags.Wait, 0)
 	left := r.ticks.Next(from).Sub(now) - early
-	if !succeeded { // the alert and the takeover wait for the release
-		left = min(left, childrenTime)
-	}
 	return max(left, r.flags.KillAfter)
 }
 
-// childrenFault returns the fault for a command that has succeeded, but whose children had to be stopped.
-func (r *runner) childrenFault(end supervisor.End) *cli.Fault {
+// incompleteChildren explains a failed run whose command has succeeded.
+const incompleteChildren = "The command had succeeded, but the work of its child processes may be incomplete, " +
+	"so the run is not a success."
+
+// failsByChild reports whether only the exit code of a child process keeps the run from being a success.
+func (r *runner) failsByChild(end supervisor.End) bool {
+	return end.FailedChild != nil && r.flags.HasAlerts() && isSuccess(outcomeOf(end))
+}
+
+// failedChildFault returns the fault for End.FailedChild.
+func failedChildFault(child *supervisor.ChildFailure) *cli.Fault {
+	err := fmt.Errorf("a process that the command left running has failed: %s exited with %d", child.Name, child.Exit)
+	return cli.NewFault(child.Exit, err, incompleteChildren,
+		`Check its work. If its result doesn't matter, start it as "{ PROGRAM || true; } &".`)
+}
+
+// overranFault returns the fault for a command that has succeeded, but whose children didn't end in time.
+func (r *runner) overranFault(end supervisor.End) *cli.Fault {
 	limit := "within an hour"
 	switch {
 	case end.Cause == supervisor.TimedOut:
@@ -63,20 +76,33 @@ func (r *runner) childrenFault(end supervisor.End) *cli.Fault {
 	}
 	err := fmt.Errorf("stopped processes that the command left running, because they didn't end %s: %s",
 		limit, supervisor.List(end.Stopped))
-	return cli.NewFault(exitcode.RunTooLong, err, "Their work may be incomplete, so the run is not a success.",
+	return cli.NewFault(exitcode.RunTooLong, err, incompleteChildren,
 		"If they need more time, use --wait-children. "+
 			"Otherwise, end them in the script, or start a daemon with setsid.")
 }
 
-// reportChildren names the processes that outlived the command and did not finish, unless childrenFault does.
+// reportChildren names the processes that outlived the command and did not finish, unless run's fault does.
 func (r *runner) reportChildren(end supervisor.End) {
+	if end.FailedChild != nil && !r.failsByChild(end) {
+		r.warn(failedChildFault(end.FailedChild).Err, cli.Advice{})
+	}
+	if end.Remote && (end.ChildrenStopped || end.Succeeded && end.CutShort) {
+		r.warnOfRemoteWork(cli.Advice{})
+	}
 	if end.CutShort && !end.ChildrenOverran {
 		a := cli.Advice{Means: "Their work may be incomplete."}
-		if r.flags.Periodic() && isSuccess(reportOf(end)) {
+		if r.flags.Periodic() && isSuccess(r.reportOf(end)) {
 			a.Means += " The run counts as a success that was cut short, and is not repeated."
 		}
-		if r.flags.KillAfterGiven && !r.flags.WaitChildren {
+		switch {
+		case end.ChildrenStopped:
+		case os.Getpid() == 1:
+			a.Todo = `Even daemons end with the container. To let them finish, end the script with "wait".`
+		case r.flags.WaitChildren:
+		case r.flags.KillAfterGiven && end.GoodExit:
 			a.Todo = "To let them finish, remove --kill-after, or add --wait-children. Start a daemon with setsid."
+		case !end.Disturbed:
+			a.Todo = "To let them finish, add --wait-children. Start a daemon with setsid."
 		}
 		r.warn(fmt.Errorf("stopped processes that the command left running: %s", supervisor.List(end.Stopped)), a)
 	}
@@ -88,11 +114,7 @@ func (r *runner) reportChildren(end supervisor.End) {
 	if len(end.Spared) == 0 || end.Cause != supervisor.Exited {
 		return
 	}
-	what := "processes continue without the lock"
 	todo := `To let them finish, end the script with "wait", or use --wait-children. Redirect the output of a daemon.`
-	if os.Getpid() == 1 {
-		what, todo = "processes end with the container", `To let them finish, end the script with "wait".`
-	}
-	r.warn(errors.New(what+": "+supervisor.List(end.Spared)),
+	r.warn(errors.New("processes continue without the lock: "+supervisor.List(end.Spared)),
 		cli.Advice{Means: "They started their own session, so they may be daemons.", Todo: todo})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // runnerWith returns a runner that was started at a time with these flags.
@@ -34,25 +35,18 @@ func TestChildrenMayWorkUntilTheNextScheduledTime(t *testing.T) {
 		"no wait":               {append(daily, "--try"), 0, time.Hour, 23*time.Hour - 15*time.Second},
 		"a short wait":          {append(daily, "--wait=5s"), 0, time.Hour, 23*time.Hour - 10*time.Second},
 	} {
-		if got := runnerWith(t, tick.Add(c.start), c.flags...).timeForChildren(tick.Add(c.end), true); got != c.want {
+		if got := runnerWith(t, tick.Add(c.start), c.flags...).timeForChildren(tick.Add(c.end)); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
-		}
-	}
-}
-
-func TestChildrenOfAFailedCommandDelayTheTakeoverByAnHourAtMost(t *testing.T) {
-	tick := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
-	for schedule, want := range map[string]time.Duration{"@monthly": time.Hour, "*/5 * * * *": 5 * time.Minute} {
-		if got := runnerWith(t, tick, "--schedule", schedule, "--zone=UTC").timeForChildren(tick, false); got != want {
-			t.Errorf("%s: got %s, want %s", schedule, got, want)
 		}
 	}
 }
 
 func TestStoppedChildrenOfSSHGiveOnlyOneReasonAgainstATakeover(t *testing.T) {
 	r := &runner{argv: []string{"ssh", "db", "backup"}}
-	if r.leavesRemoteWork(supervisor.End{Started: true, GoodExit: true, Disturbed: true, ChildrenOverran: true}) {
-		t.Error("a release with both reasons is invalid")
+	end := supervisor.End{Started: true, Cause: supervisor.TimedOut, Remote: true}
+	end.Succeeded, end.ChildrenStopped = true, true
+	if got := r.reportOf(end); got.Code != wire.ExitStoppedChildren {
+		t.Errorf("got %+v, but a release with both reasons is invalid", got)
 	}
 }
 

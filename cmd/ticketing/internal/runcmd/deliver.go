@@ -11,8 +11,14 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 )
 
-// handOverTime is how long run itself tries to report a result that prevents a repeat.
-const handOverTime = 30 * time.Second
+const (
+	// handOverTime is how long run itself tries to report a result that prevents a repeat.
+	handOverTime = 30 * time.Second
+	// signalledTime is when a run that has got a signal saves that result, because SIGKILL may follow.
+	signalledTime = 5 * time.Second
+	// earlierResultTime is how long a run lets a saved result of its job go first.
+	earlierResultTime = 10 * time.Second
+)
 
 // errHandedOver marks a result that no server has confirmed yet, and that a sender goes on reporting.
 var errHandedOver = errors.New("a background process keeps reporting it")
@@ -39,22 +45,28 @@ func (r *runner) deliver(lock *client.Ticket, with client.ReleaseOptions) error 
 	if r.senderRisk() != "" {
 		limit = longest
 	}
+	if r.end.Signal != 0 || r.end.Interrupt != 0 {
+		limit = min(limit, signalledTime)
+	}
 	err := reportFor(limit)
 	if !isUnanswered(err) {
 		return err
 	}
 
-	notHandedOver := r.handOver(runreport.Release{Key: r.key, Token: lock.Token(), With: with, Ago: time.Since(ended)})
-	if notHandedOver == nil {
-		return fmt.Errorf("%w: %w", errHandedOver, err)
-	}
-	if limit < longest && ctx.Err() == nil {
+	release := runreport.Release{Key: r.key, Token: lock.Token(), With: with, Ago: time.Since(ended)}
+	release.InTime = r.end.Succeeded && !r.end.Late
+	notHandedOver := r.handOver(release)
+	canRelyOnSender := notHandedOver == nil && r.senderRisk() == ""
+	if !canRelyOnSender && limit < longest && ctx.Err() == nil {
 		err = reportFor(longest)
 	}
-	if isUnanswered(err) {
+	switch {
+	case !isUnanswered(err):
+		return err
+	case notHandedOver != nil:
 		return errors.Join(err, notHandedOver)
 	}
-	return err
+	return fmt.Errorf("%w: %w", errHandedOver, err)
 }
 
 // isUnanswered reports whether a release has ended without a server's decision.
@@ -83,6 +95,21 @@ func (r *runner) deliverEarlier() (stop func()) {
 		return func() {}
 	}
 	return m.SendReleases()
+}
+
+// awaitEarlier delays the acquire while this host has a saved result of the job. Its lease may be over, and the server
+// rejects a late result once another run has begun.
+func (r *runner) awaitEarlier(ctx context.Context) {
+	if !r.flags.Periodic() {
+		return
+	}
+	m, err := r.machine()
+	if err != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, earlierResultTime)
+	defer cancel()
+	m.AwaitRelease(ctx, r.key)
 }
 
 // handedOverTodo returns the advice for a result with errHandedOver.

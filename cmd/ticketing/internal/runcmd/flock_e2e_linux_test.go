@@ -186,8 +186,10 @@ var comparisons = []comparison{
 
 	{name: "TERM to the main process", line: `$LOCK sh -c ': >up; await go; echo continued' & await up; kill $!; wait $!; echo $?; : >go`,
 		flock: "exit=0 out=143|continued", run: "exit=0 out=143", why: "a signal to the wrapper"},
-	{name: "daemon of process 1", line: inContainer + ` $LOCK sh -c 'setsid sleep 600 &' 2>&1 | sed 's/: sleep.*//; q'`,
-		flock: "exit=0", run: "exit=0 out=ticketing run: processes end with the container", why: "process 1 of a container"},
+	{name: "daemon of process 1", why: "process 1 of a container",
+		line: inContainer + ` ${LOCK/ --/ --kill-after 100ms --} sh -c 'setsid sleep 600 &' 2>&1 | ` +
+			`sed -n '1s/running:.*/running/p'`,
+		flock: "exit=0", run: "exit=0 out=ticketing run: stopped processes that the command left running"},
 	{name: "slow background work", line: `${LOCK/ --/ --kill-after 100ms --} sh -c '(await go; echo done) &' 2>/dev/null; : >go`,
 		flock: "exit=0 out=done", run: "exit=0", why: "children outlive the command"},
 	{name: "daemon and the next holder", line: `$LOCK sh -c 'setsid await go &'; TRY=${LOCK/flock/flock -n}; $TRY echo next; : >go`,
@@ -211,6 +213,9 @@ var timedComparisons = []comparison{
 		flock: "exit=0", run: "exit=143 signals=TERM|clean", why: "process 1 of a container"},
 	{name: "background work of process 1", line: inContainer + ` $LOCK sh -c '(sleep 1; echo done) &'`,
 		flock: "exit=0", run: "exit=0 out=done", why: "process 1 of a container"},
+	{name: "detached work of process 1",
+		line:  inContainer + ` $LOCK sh -c 'setsid sh -c "sleep 1; echo done >log" >/dev/null 2>&1 &'`,
+		flock: "exit=0", run: "exit=0 log=done", why: "process 1 of a container"},
 	{name: "KILL to the main process", line: `exec 2>/dev/null; { $LOCK sh -c ': >up; sleep 3; echo continued' & await up; kill -9 $!; } | cat`,
 		flock: "exit=0 out=continued", run: "exit=0", why: "`kill -9` of the wrapper"},
 }

@@ -1,11 +1,13 @@
 package runcmd
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/core/calendar/period"
 )
 
 // recordTime is how long run tries to record that its command can't be started.
@@ -23,6 +25,19 @@ func (r *runner) jobOptions() client.HoldOptions {
 		o.StartedAt = r.startedAt
 	}
 	return o
+}
+
+// periodIsOver reports whether it is too late to start a run that has waited.
+func (r *runner) periodIsOver() bool {
+	f := &r.flags
+	if !f.Periodic() || f.Again {
+		return false
+	}
+	end := r.period.Next
+	if f.OncePer > 0 {
+		end = period.End(f.OncePer, cmp.Or(f.ScheduledAt, r.startedAt), cmp.Or(f.Zone, time.Local))
+	}
+	return !time.Now().Before(end)
 }
 
 // recordNotStarted enters a failed run, so that a job with a wrong path appears among the jobs. That takes

@@ -37,21 +37,19 @@ func (r *runner) finish(lock *client.Ticket, end supervisor.End, err error) erro
 	if !isRemote { // otherwise the work may outlast the command
 		end.Late = !clienthook.EndWork(lock, end.GoneAt)
 	}
-	report := reportOf(end)
-	succeeded := isSuccess(report)
-	if !succeeded {
-		report.Output = r.keptOutput(end.Output, lostOutput(end))
+	if end.Complete && !end.Late && r.flags.IsJob() { // run was paused, or its lease was ending, when the job ended
+		end.Cause = supervisor.Exited
 	}
-	if succeeded && r.flags.IsJob() {
+	r.end = end
+	report := r.reportOf(end)
+	if isSuccess(report) && r.flags.IsJob() {
 		return r.recordSuccess(lock, report, end.Exit)
 	}
-	if isRemote {
-		report = withRemoteWork(report)
+	if !isSuccess(report) {
+		report.Output = r.keptOutput(end.Output, lostOutput(end))
 	}
-	if end.ChildrenOverran {
-		report.Cooldown = r.flags.Cooldown
-	}
-	if r.flags.Periodic() && (isRemote || end.ChildrenOverran) || report.Cooldown > 0 {
+	barsTakeover := report.Code&(wire.ExitRemoteWork|wire.ExitStoppedChildren) != 0
+	if r.flags.Periodic() && barsTakeover || report.Cooldown > 0 {
 		return r.finishWithoutTakeover(lock, end, report)
 	}
 	held := lock.Remaining() > 0
@@ -60,16 +58,26 @@ func (r *runner) finish(lock *client.Ticket, end supervisor.End, err error) erro
 	if isRemote {
 		r.warnOfRemoteWork(cli.Advice{Means: "Another client can get the lock meanwhile."})
 	}
-	if end.ChildrenOverran {
-		return r.childrenFault(end)
-	}
-	if end.Cause != supervisor.Exited {
-		return r.endedByRun(end, context.Cause(lock.Context()))
+	if f := r.faultOf(end, context.Cause(lock.Context())); f != nil {
+		return f
 	}
 	if end.Interrupt != 0 && r.flags.IsJob() {
 		r.reportInterrupt(end)
 	}
 	return r.ended(held, end.Exit, release)
+}
+
+// faultOf returns nil if run exits with End.Exit. cause is why the ticket has ended.
+func (r *runner) faultOf(end supervisor.End, cause error) *cli.Fault {
+	switch {
+	case end.ChildrenOverran:
+		return r.overranFault(end)
+	case end.Cause != supervisor.Exited:
+		return r.endedByRun(end, cause)
+	case r.failsByChild(end):
+		return failedChildFault(end.FailedChild)
+	}
+	return nil
 }
 
 func isSuccess(report client.ReleaseOptions) bool {
@@ -89,12 +97,10 @@ func (r *runner) reportInterrupt(end supervisor.End) {
 	r.warn(fmt.Errorf("%q was interrupted by signal %d (%s) before the command exited with %d", r.key, end.Interrupt, end.Interrupt, end.Exit), a)
 }
 
-// reportOf returns the outcome of a command.
-func reportOf(end supervisor.End) client.ReleaseOptions {
+// outcomeOf returns the outcome of a command.
+func outcomeOf(end supervisor.End) client.ReleaseOptions {
 	switch {
-	case end.ChildrenOverran:
-		return client.ReleaseOptions{Outcome: client.TimedOut, Code: wire.ExitStoppedChildren}
-	case end.Cause == supervisor.TimedOut:
+	case end.ChildrenOverran, end.Cause == supervisor.TimedOut:
 		return client.ReleaseOptions{Outcome: client.TimedOut}
 	case end.Interrupt != 0 || end.Cause != supervisor.Exited:
 		return client.ReleaseOptions{Outcome: client.Interrupted, Code: uint32(end.Interrupt)}
@@ -108,9 +114,11 @@ func reportOf(end supervisor.End) client.ReleaseOptions {
 	return client.ReleaseOptions{Outcome: client.Succeeded, Code: uint32(end.Exit)}
 }
 
+// recordedLate explains client.ErrNoCooldown.
+const recordedLate = "The result is recorded, but the lock is free, because it was too late for the cooldown."
+
 // recordSuccess releases the lock with the outcome and the cooldown. exit is the code of the command.
 func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions, exit int) error {
-	with.Cooldown = r.flags.Cooldown
 	err := r.deliver(lock, with)
 	lock.Detach()
 	switch {
@@ -118,9 +126,11 @@ func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions, 
 		return &cli.ExitCodeError{Code: exit}
 	case errors.Is(err, client.ErrNotCurrent) && !errors.Is(err, client.ErrIndeterminate):
 		return r.lostWhileRunning(err)
+	case errors.Is(err, client.ErrNoCooldown):
+		return &cli.ExitCodeError{Code: exit, Warning: cli.NewFault(exit, err, recordedLate, "")}
 	case errors.Is(err, errHandedOver):
 		return &cli.ExitCodeError{Code: exit, Warning: cli.NewFault(exit, fmt.Errorf("no server has confirmed the success yet, so %w", err),
-			"The command succeeded. The job can run again only if the lease expires before the result arrives.", r.handedOverTodo())}
+			"The command succeeded. The job can run again only if the result arrives too late.", r.handedOverTodo())}
 	case r.flags.Scheduled():
 		return &cli.ExitCodeError{Code: exit, Warning: &cli.Fault{Exit: exit, Err: fmt.Errorf("no server confirmed the success: %w", err),
 			Advice: lockcli.OutcomeOf(client.ErrNotRecorded).Acquire}}
@@ -148,6 +158,19 @@ func (r *runner) ended(held bool, exit int, release error) error {
 	return e
 }
 
+// whyForgotten returns what the server has said about a lock that it no longer has.
+func (r *runner) whyForgotten(cause error) error {
+	switch {
+	case errors.Is(cause, client.ErrDataLost) && r.domain == client.DomainCluster:
+		return client.ErrDataLost
+	case errors.Is(cause, clienthook.ErrForced):
+		return clienthook.ErrForced
+	case errors.Is(cause, client.ErrGracePeriod):
+		return client.ErrGracePeriod
+	}
+	return errors.New("the server no longer has it")
+}
+
 // forgottenAdvice returns the advice for a lock that the server no longer has. cause is how the client learned that.
 func (r *runner) forgottenAdvice(cause error) string {
 	if errors.Is(cause, client.ErrDataLost) && r.domain == client.DomainCluster {
@@ -160,11 +183,14 @@ func (r *runner) forgottenAdvice(cause error) string {
 	if errors.Is(cause, clienthook.ErrForced) {
 		return r.withKey("To see who released it, and why: ticketing history KEY")
 	}
-	if r.domain == client.DomainCluster {
-		return r.withKey("An admin has probably released it. To see who and why: ticketing history KEY")
+	if errors.Is(cause, client.ErrGracePeriod) {
+		return `Start the command again. It gets the lock after the grace period, whose end "ticketing status" shows.`
 	}
-	return `An admin has released it, or the server has restarted. ` +
-		`A server with --in-memory forgets its locks when it restarts.`
+	todo := r.withKey("To see how the lock ended: ticketing history KEY")
+	if r.domain != client.DomainCluster {
+		return "A server with --in-memory forgets its locks when it restarts. " + todo
+	}
+	return todo
 }
 
 // lostWhileRunning returns the fault for a lock that turned out to be lost only after the command had
@@ -191,13 +217,10 @@ func (r *runner) endedByRun(end supervisor.End, cause error) *cli.Fault {
 		f.Err = fmt.Errorf("%q was stopped by an admin", r.key)
 		f.Means = "The command has ended, and the run is not a success. Its work may be incomplete."
 	case supervisor.Forgotten:
-		f.Err = fmt.Errorf("lock %q was lost: the server no longer has it", r.key)
-		if errors.Is(cause, client.ErrDataLost) && r.domain == client.DomainCluster {
-			f.Err = fmt.Errorf("lock %q was lost: %w", r.key, client.ErrDataLost)
-		} else if errors.Is(cause, clienthook.ErrForced) {
-			f.Err = fmt.Errorf("lock %q was lost: %w", r.key, clienthook.ErrForced)
+		f.Err = fmt.Errorf("lock %q was lost: %w", r.key, r.whyForgotten(cause))
+		if !errors.Is(cause, client.ErrGracePeriod) { // in which nobody gets the lock
+			f.Means = "The command was stopped. Another client may have held the lock at the same time. Check the work."
 		}
-		f.Means = "The command was stopped. Another client may have held the lock at the same time. Check the work."
 		f.Todo = r.forgottenAdvice(cause)
 	case supervisor.GuardKilled:
 		f.Exit = end.Exit
@@ -212,6 +235,8 @@ func (r *runner) endedByRun(end supervisor.End, cause error) *cli.Fault {
 		f.Means = "The command was not started."
 	case end.Late && end.Cause != supervisor.Forgotten:
 		f.Means = "The command was stopped, but it may still have been running after the lock was lost. Check the work."
+	case end.ChildrenStopped && end.Cause != supervisor.Forgotten:
+		f.Means = incompleteChildren
 	}
 	return f
 }

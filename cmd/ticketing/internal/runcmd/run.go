@@ -139,6 +139,7 @@ func (r *runner) run(ctx context.Context) error {
 	if r.nested && r.flags.Exclusive() {
 		return r.waitsForParent()
 	}
+	r.awaitEarlier(ctx)
 	begun := false
 	var result error
 	err = r.hold(ctx, func(work context.Context, lock *client.Ticket) error {
@@ -215,7 +216,7 @@ func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
 	if r.flags.Periodic() && label.IsRemote(r.argv) { // TERM doesn't reach its work, so its exit code proves nothing
 		j.FinishesOnTerm = false
 	}
-	j.Stop, j.Signals = stopRequested, r.signals
+	j.Stop, j.Signals, j.IsRemote = stopRequested, r.signals, label.IsRemoteProcess
 	j.Stuck = func(left []int) {
 		a := cli.Advice{
 			Means: "run keeps trying to kill them, and keeps renewing the lock.",

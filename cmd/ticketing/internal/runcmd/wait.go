@@ -50,7 +50,11 @@ func (r *runner) hold(ctx context.Context, work func(context.Context, *client.Ti
 	}
 	r.start.Unattended, r.start.Label, r.start.Span = r.isUnattended(), r.label(), r.span.id
 	waiting = clienthook.WithStart(waiting, &r.start)
-	err := r.broker.Hold(waiting, []string{r.key}, o, func(ctx context.Context, locks []*client.Ticket) error { return work(ctx, locks[0]) })
+	withLock := func(ctx context.Context, locks []*client.Ticket) error { return work(ctx, locks[0]) }
+	err := r.broker.Hold(waiting, []string{r.key}, o, withLock)
+	for r.triesAgain(err, began) {
+		err = r.broker.Hold(waiting, []string{r.key}, o, withLock)
+	}
 	if err == nil {
 		return nil
 	}
@@ -59,7 +63,7 @@ func (r *runner) hold(ctx context.Context, work func(context.Context, *client.Ti
 	}
 	f := lockcli.RunFault(ctx, err)
 	f.Todo = r.withKey(f.Todo)
-	periodOver := r.waitEndsAtTick() && !time.Now().Before(r.period.Next)
+	periodOver := r.waitEndsAtTick() && r.periodIsOver()
 	switch {
 	case errors.Is(err, client.ErrDone):
 		r.adoptTick()
@@ -77,4 +81,13 @@ func (r *runner) hold(ctx context.Context, work func(context.Context, *client.Ti
 		f.Err = fmt.Errorf("it is too late to start the run scheduled for %s: %w", r.tick(), f.Err)
 	}
 	return f
+}
+
+// triesAgain reports whether a job with --try goes on after err, which it does during a grace period. That flag is
+// about a lock that is held, and the run would be lost on every host. It goes on until its period ends, and at most
+// for outageLimit from began.
+func (r *runner) triesAgain(err error, began time.Time) bool {
+	_, inGracePeriod := errors.AsType[clienthook.GracePeriodError](err)
+	triesJob := r.flags.Wait == 0 && r.flags.HasAlerts()
+	return inGracePeriod && triesJob && time.Since(began) < outageLimit && !r.periodIsOver()
 }

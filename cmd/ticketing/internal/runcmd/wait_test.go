@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
 	"github.com/ticketing-io/ticketing/core/calendar/period"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // brokerWithoutServer returns a broker whose connections all fail, without touching the network.
@@ -46,4 +47,29 @@ func TestAJobWithoutAServerWarnsOnceAndGivesUp(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAJobThatTriesWaitsOutAGracePeriodWithinItsPeriod(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { // it is midnight
+		grace := clienthook.GracePeriodError("no grants")
+		for flags, want := range map[string]bool{
+			"--try --schedule=@daily --zone=UTC":         true,
+			"--try --once-per=day --zone=UTC":            true,
+			"--try --cooldown=1m":                        true,
+			"--try --once-per=minute --zone=UTC --again": true,
+			"--try --once-per=minute --zone=UTC":         false,
+			"--try --schedule=@hourly --zone=UTC":        false,
+			"--wait=5s --schedule=@daily --zone=UTC":     false,
+			"--try":                                      false,
+		} {
+			r := runnerWith(t, time.Now(), strings.Fields(flags)...)
+			<-time.After(time.Hour)
+			if r.triesAgain(grace, time.Now()) != want {
+				t.Errorf("%s: want %t", flags, want)
+			}
+			if r.triesAgain(client.ErrBusy, time.Now()) || r.triesAgain(grace, time.Now().Add(-outageLimit)) {
+				t.Errorf("%s: it tries again without a grace period, or without a limit", flags)
+			}
+		}
+	})
 }

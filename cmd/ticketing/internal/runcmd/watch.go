@@ -72,7 +72,7 @@ func (r *runner) watchedReport(end supervisor.End, err error) client.ReleaseOpti
 	if err != nil {
 		return client.ReleaseOptions{Outcome: client.Failed, Code: exitcode.RunNotStarted, Output: r.keptOutput(nil, err)}
 	}
-	report := reportOf(end)
+	report := outcomeOf(end)
 	if report.Outcome != client.Succeeded {
 		report.Output = r.keptOutput(end.Output, lostOutput(end))
 	}

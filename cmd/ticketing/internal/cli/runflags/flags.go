@@ -190,6 +190,9 @@ func (f *Flags) Scheduled() bool { return f.Periodic() || f.Overdue > 0 }
 // IsJob reports whether a success has consequences: it ends a period, starts a cooldown, or is watched.
 func (f *Flags) IsJob() bool { return f.Scheduled() || f.Cooldown > 0 }
 
+// HasAlerts reports whether the server keeps the job's history, and alerts if a run fails.
+func (f *Flags) HasAlerts() bool { return f.IsJob() || f.WarnAfter > 0 || f.AlertAfter > 0 }
+
 // WaitsSilently reports whether a held lock is normal, because several machines start the job together.
 func (f *Flags) WaitsSilently() bool { return f.Periodic() || f.Cooldown > 0 }
 

@@ -38,6 +38,8 @@ type guardOrder struct {
 	Outputs    [][]byte      // see family.outputs
 	SpareAfter time.Duration // how long after the command's end Outputs count
 	Stderr     int           // the descriptor of run's stderr if the guard's own is captured, or 0
+
+	SuccessCodes []int // see Job
 }
 
 func rawStrings(ss []string) [][]byte {
@@ -123,7 +125,7 @@ func guard(stderr io.Writer, control *os.File) (int, error) {
 		return 0, notStarted(err)
 	}
 	report{event: commandStarted, value: command}.send(control)
-	w := &watch{control: control, command: command, spareAfter: order.SpareAfter}
+	w := &watch{control: control, command: command, spareAfter: order.SpareAfter, successCodes: order.SuccessCodes}
 	w.family = family{group: command, outputs: stringsOf(order.Outputs), alone: func() bool { return true }}
 	lost := make(chan struct{})
 	go func() {
@@ -153,6 +155,9 @@ type watch struct {
 
 	spareAfter time.Duration // see guardOrder
 	endedAt    time.Duration // of the command, by bootTime
+
+	successCodes []int // see Job
+	sawFailure   bool  // of a child. Many reports could fill the socket of a paused run, and block the guard.
 }
 
 // untilEmpty returns true when the guard has no descendants, or false when lost is closed.
@@ -189,7 +194,7 @@ func (w *watch) untilEmpty(changes, interrupts <-chan os.Signal, lost <-chan str
 
 // reap handles the children that have ended or stopped. It returns true if no child is left.
 func (w *watch) reap() bool {
-	for {
+	for w.command != 0 {
 		var status syscall.WaitStatus
 		pid, err := syscall.Wait4(-1, &status, syscall.WUNTRACED|syscall.WNOHANG, nil)
 		switch {
@@ -207,6 +212,7 @@ func (w *watch) reap() bool {
 			report{event: commandNeedsTerminal}.send(w.control)
 		}
 	}
+	return w.reapSurvivors()
 }
 
 func notStarted(err error) error { return fmt.Errorf("%w: %w", ErrNotStarted, err) }

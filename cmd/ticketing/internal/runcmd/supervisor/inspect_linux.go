@@ -23,6 +23,12 @@ func procFile(pid int, name string) []byte {
 	return data
 }
 
+// argumentsOf returns the command line of a process, which has at least one word. It blocks while that process hangs in
+// a page fault.
+func argumentsOf(pid int) []string {
+	return strings.Split(strings.TrimSuffix(string(procFile(pid, "cmdline")), "\x00"), "\x00")
+}
+
 // describe returns processes as "NAME[PID]". It leaves out their arguments, which may contain secrets.
 func describe(processes []process) (names []string) {
 	for _, p := range processes {
@@ -82,7 +88,7 @@ func Enclosing(key string) (all, ofKey []uint64) {
 		if !ok {
 			break
 		}
-		args := strings.Split(strings.TrimSuffix(string(procFile(pid, "cmdline")), "\x00"), "\x00")
+		args := argumentsOf(pid)
 		if label, text, ok := strings.Cut(args[len(args)-1], ":"); ok && args[0] == GuardTitle {
 			if token, err := strconv.ParseUint(text, 10, 64); err == nil {
 				if all = append(all, token); label+":" == keyLabel(key) {

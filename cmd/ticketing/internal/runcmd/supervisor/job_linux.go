@@ -65,7 +65,7 @@ func (j *Job) Run() (End, error) {
 	g.killAt, _ = j.guardTime()
 	order := guardOrder{KillAt: g.killAt, Foreground: tty.given, Argv: rawStrings(j.Argv)}
 	order.Outputs, order.Stderr = rawStrings(out.names), out.ownStderr
-	order.SpareAfter = endless
+	order.SpareAfter, order.SuccessCodes = endless, j.SuccessCodes
 	if j.Children == AwaitWork {
 		order.SpareAfter = j.KillAfter
 	}
@@ -73,7 +73,7 @@ func (j *Job) Run() (End, error) {
 	s := &supervisor{attempt: j.begin(), guard: g, tty: tty}
 	s.family = family{guard: g.pid, inherited: inherited, outputs: out.names, alone: g.hasEnded}
 	s.supervise()
-	s.end.ChildrenOverran = s.end.ChildrenOverran && s.end.GoodExit
+	s.judgeChildren()
 	if out.capture != nil {
 		s.flushOutput(out.capture, func() bool { return s.term != nil || s.script != nil || j.Remaining() == 0 })
 	}

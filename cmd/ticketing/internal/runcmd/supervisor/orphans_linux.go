@@ -8,6 +8,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 )
 
 // isInit reports whether this is process 1. It then inherits every orphan of its container, also those
@@ -40,7 +42,7 @@ func ReapOrphans() (stop func()) {
 // waits for.
 func reapExcept(spared int) {
 	for {
-		pid := endedChild()
+		pid, _ := endedChild()
 		if pid == 0 || pid == spared {
 			return
 		}
@@ -50,18 +52,31 @@ func reapExcept(spared int) {
 	}
 }
 
-// childInfo is the start of a siginfo_t that describes a child. unix.Siginfo hides the PID.
+// childInfo is the start of a siginfo_t that describes a child. unix.Siginfo hides the PID and the status.
 type childInfo struct {
-	_   [3]int32   // signal, errno, code
-	_   [0]uintptr // the union that follows is aligned like a pointer
-	pid int32
+	_      [3]int32   // signal, errno, code
+	_      [0]uintptr // the union that follows is aligned like a pointer
+	pid    int32
+	_      uint32 // user
+	status int32  // the exit code or the signal
 }
 
-// endedChild returns the PID of a child that has ended, or 0. It doesn't reap the child.
-func endedChild() int {
+// endedChild returns the PID of a child that has ended, or 0, and its exit code as a shell reports it. It doesn't reap
+// the child.
+func endedChild() (pid, exit int) {
+	const exited = 1 // CLD_EXITED
 	var info unix.Siginfo
 	if err := unix.Waitid(unix.P_ALL, 0, &info, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil); err != nil {
-		return 0
+		return 0, 0
 	}
-	return int((*childInfo)(unsafe.Pointer(&info)).pid)
+	child := (*childInfo)(unsafe.Pointer(&info))
+	if info.Code != exited {
+		return int(child.pid), signals.ExitBase + int(child.status)
+	}
+	return int(child.pid), int(child.status)
+}
+
+// isChildless reports whether this process has no children, not even zombies.
+func isChildless() bool {
+	return unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == unix.ECHILD
 }

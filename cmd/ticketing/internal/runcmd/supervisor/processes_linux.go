@@ -3,6 +3,7 @@ package supervisor
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -43,6 +44,13 @@ type family struct {
 	alone     func() bool     // no other process reaps or adopts descendants of this one
 }
 
+// clone returns a copy for another goroutine.
+func (f *family) clone() *family {
+	c := *f
+	c.sessions = maps.Clone(f.sessions)
+	return &c
+}
+
 // inheritedGroups returns the groups of the descendants that this process has now. A shell that executes
 // run leaves its children to it, such as the tee of "> >(tee log)".
 func inheritedGroups() map[int]bool {
@@ -56,7 +64,7 @@ func inheritedGroups() map[int]bool {
 // descendants returns the running descendants of this process by their PIDs.
 func descendants() map[int]process {
 	below := map[int]process{}
-	if unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == unix.ECHILD {
+	if isChildless() {
 		return below
 	}
 	self := os.Getpid()

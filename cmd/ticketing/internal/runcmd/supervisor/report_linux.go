@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"bufio"
 	"fmt"
 	"io"
 	"time"
@@ -14,30 +15,32 @@ const (
 	commandNeedsTerminal              // the kernel stopped it for using the terminal in the background
 	commandResumed                    // the guard continued it after Ctrl-Z
 	commandEnded                      // the value is its wait status
+	childFailed                       // the value is its exit code; it is sent at most once
 	guardSignalled                    // the value is the signal
 	onlyDaemonsLeft
 	nothingLeft // the guard exits
 	allKilled   // the guard has killed the job, because its time had come, and exits
 )
 
-// report is a message from the guard to run: one line with three numbers.
+// report is a message from the guard to run: one line with three numbers and a quoted name.
 type report struct {
 	event event
 	value int
 	at    time.Duration // when it was sent, by bootTime; run may read it much later
+	name  string        // of the child that has failed
 }
 
 // send ignores errors. They mean that run has ended, which killTime notices.
 func (r report) send(control io.Writer) {
-	_, _ = fmt.Fprintln(control, int(r.event), r.value, int64(bootTime()))
+	_, _ = fmt.Fprintf(control, "%d %d %d %q\n", r.event, r.value, bootTime(), r.name)
 }
 
 // readReports delivers reports until the guard ends or quit is closed. Then it closes reports.
 func readReports(control io.Reader, reports chan<- report, quit <-chan struct{}) {
 	defer close(reports)
-	for {
+	for lines := bufio.NewScanner(control); lines.Scan(); {
 		var r report
-		if _, err := fmt.Fscanln(control, &r.event, &r.value, &r.at); err != nil {
+		if _, err := fmt.Sscanf(lines.Text(), "%d %d %d %q", &r.event, &r.value, &r.at, &r.name); err != nil {
 			return
 		}
 		select {

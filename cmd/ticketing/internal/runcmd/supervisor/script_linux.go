@@ -35,13 +35,13 @@ type script struct {
 // It also returns nil if the result of a program could not be known.
 func findScript(command int) *script {
 	all, ok := readBelow("/proc", command)
-	if !ok || !isShell(command) || handlingOfTerm(command) != dies {
+	if !ok || !isShell(command) || handlingOf(command, unix.SIGTERM) != dies {
 		return nil
 	}
 	sc, survivors := &script{}, 0
 	for next := childrenIn(all, command); len(next) > 0; next = next[1:] {
 		p := next[0]
-		handling := handlingOfTerm(p.pid)
+		handling := handlingOf(p.pid, unix.SIGTERM)
 		if handling != dies {
 			survivors++
 		}
@@ -163,20 +163,20 @@ const (
 	catches // or blocks it, to read it from a descriptor
 )
 
-func handlingOfTerm(pid int) handling {
+func handlingOf(pid int, sig unix.Signal) handling {
 	const blocked, ignored, caught = 29, 30, 31
 	fields := statFields(procFile(pid, "stat"))
 	if len(fields) <= caught {
 		return dies
 	}
-	hasTerm := func(field int) bool {
+	hasSignal := func(field int) bool {
 		set, _ := strconv.ParseUint(string(fields[field]), 10, 64)
-		return set&(1<<(unix.SIGTERM-1)) != 0
+		return set&(1<<(sig-1)) != 0
 	}
 	switch {
-	case hasTerm(ignored):
+	case hasSignal(ignored):
 		return ignores
-	case hasTerm(caught), hasTerm(blocked) && !isShell(pid): // shells block all signals while they wait or fork
+	case hasSignal(caught), hasSignal(blocked) && !isShell(pid): // shells block all signals while they wait or fork
 		return catches
 	}
 	return dies

@@ -2,7 +2,6 @@ package supervisor
 
 import (
 	"cmp"
-	"maps"
 	"os"
 	"slices"
 	"sync"
@@ -54,12 +53,13 @@ type supervisor struct {
 	explainAt  time.Duration
 	termAt     time.Duration // end of the phase waiting
 	killAt     time.Duration // end of the phase stopping, or of the time that a stop leaves a script
+	stoppedAt  time.Duration // when run began to stop the job, or endless
 }
 
 // supervise returns when the job has ended. The result is in s.end.
 func (s *supervisor) supervise() {
 	defer s.tasks.Wait()
-	s.explainAt, s.termAt, s.killAt = endless, endless, endless
+	s.explainAt, s.termAt, s.killAt, s.stoppedAt = endless, endless, endless, endless
 	for {
 		sleep, over := s.advance()
 		if over {
@@ -78,14 +78,7 @@ func (s *supervisor) supervise() {
 				return
 			}
 			if s.onReport(r) {
-				if r.event == onlyDaemonsLeft {
-					s.listSpared()
-				}
-				s.acceptFinishedWork()
-				s.checkLease()
-				s.guard.kill() // it would kill the daemons when run exits
-				<-s.guard.done
-				s.end.Gone, s.end.GoneAt = true, r.at
+				s.onFinished(r)
 				return
 			}
 		case <-s.Stop:
@@ -97,6 +90,31 @@ func (s *supervisor) supervise() {
 		case <-time.After(sleep):
 		}
 	}
+}
+
+// onFinished handles the report that no process is left that run must end.
+func (s *supervisor) onFinished(r report) {
+	if r.event == onlyDaemonsLeft && s.Children == AwaitWork {
+		s.end.Spared = describe(s.family.scan().attached(s.family.outputs))
+	}
+	if s.phase == waiting && r.at > s.exitedAt+broadcastWindow {
+		s.readSignals(s.onSignal) // a signal to all processes may be what has ended the children
+	}
+	s.acceptFinishedWork()
+	s.checkLease()
+	s.guard.kill() // it would kill the daemons when run exits
+	<-s.guard.done
+	s.end.Gone, s.end.GoneAt, s.end.Complete = true, r.at, r.at < s.stoppedAt
+}
+
+// judgeChildren completes the facts about a command that has succeeded. The job has ended.
+func (s *supervisor) judgeChildren() {
+	e := &s.end
+	e.Succeeded = e.Succeeded && e.Interrupt == 0
+	e.Complete = e.Complete && e.Succeeded && e.GoodExit
+	isFailure := e.Cause != Exited || !e.GoodExit || e.ChildrenOverran
+	e.ChildrenStopped = e.Succeeded && !e.Complete && isFailure
+	e.ChildrenOverran = e.ChildrenOverran && e.ChildrenStopped
 }
 
 // advance does what is due. It returns the time until the next step, or that it is time for KILL.
@@ -178,10 +196,15 @@ func (s *supervisor) onReport(r report) (finished bool) {
 	case commandResumed:
 		s.notify("cannot suspend the command: other clients may be waiting for its lock")
 	case commandEnded:
-		s.onExit(syscall.WaitStatus(r.value))
+		s.onExit(r)
+	case childFailed:
+		s.noteFailedChild(r)
 	case guardSignalled:
 		s.relay.reachedGuard(syscall.Signal(r.value), bootTime())
 	case onlyDaemonsLeft:
+		if s.phase == waiting && isInit() { // they would die with this process
+			s.awaitsWork, s.termAt = false, min(s.termAt, s.exitedAt+min(s.KillAfter, endless/2))
+		}
 		return s.phase == waiting && s.family.sessions != nil
 	case nothingLeft:
 		return true
@@ -192,9 +215,11 @@ func (s *supervisor) onReport(r report) (finished bool) {
 }
 
 // onExit starts the time that the children of the command get.
-func (s *supervisor) onExit(status syscall.WaitStatus) {
+func (s *supervisor) onExit(r report) {
+	status := syscall.WaitStatus(r.value)
 	s.collectInterrupts()
 	s.noteExit(status)
+	s.end.Succeeded = s.end.GoodExit && (r.at < s.stoppedAt || s.mayFinish)
 	if status.Signal() == unix.SIGINT {
 		s.end.ctrlC = s.tty.ctrlCTarget(s.sawINT)
 	}
@@ -215,14 +240,14 @@ func (s *supervisor) onExit(status syscall.WaitStatus) {
 		return
 	}
 	s.phase = waiting
-	if !s.aborted {
+	if !s.aborted && !isInit() {
 		s.family.spareDaemons()
 	}
 	switch {
-	case s.aborted || s.Children == CleanUp:
+	case s.aborted, s.Children == CleanUp, s.Children == AwaitWork && !s.end.GoodExit: // a takeover waits for them
 		s.termAt = after(min(s.KillAfter, (s.killAt-s.exitedAt)/2)) // after a stop, TERM must precede its KILL
 	case s.Children == AwaitWork:
-		s.awaitsWork, s.termAt, s.explainAt = true, after(s.ChildrenTime(s.end.GoodExit)), after(explainAfter)
+		s.awaitsWork, s.termAt, s.explainAt = true, after(s.ChildrenTime()), after(explainAfter)
 	}
 	if isTerminal(s.Stderr) {
 		s.explainAt = after(explainOnTerminalAfter)
@@ -238,18 +263,6 @@ func (s *supervisor) explainWait() {
 	}
 	if len(children) > 0 {
 		s.notify("the command has ended; waiting for " + List(children))
-	}
-}
-
-// listSpared records the daemons that a finished job leaves, if they deserve a message. With process 1, they all end.
-func (s *supervisor) listSpared() {
-	switch {
-	case isInit():
-		below := descendants()
-		isOther := func(p process) bool { return kin(below, p, s.guard.pid) != descendant }
-		s.end.Spared = describe(slices.DeleteFunc(slices.Collect(maps.Values(below)), isOther))
-	case s.awaitsWork:
-		s.end.Spared = describe(s.family.scan().attached(s.family.outputs))
 	}
 }
 
@@ -283,6 +296,7 @@ func (s *supervisor) fail(sig syscall.Signal) {
 
 // deliver forwards an interrupt, unless the processes have received it from its sender.
 func (s *supervisor) deliver(d delivery) {
+	s.findRemoteWork(false)
 	if d.signal == unix.SIGTERM && !d.broadcast {
 		spared := s.spareScript()
 		if spared {
@@ -316,6 +330,8 @@ func (s *supervisor) onStop() {
 		return
 	}
 	mayFinish := s.FinishesOnTerm && s.phase == running
+	s.findRemoteWork(false)
+	s.stoppedAt = min(s.stoppedAt, bootTime())
 	spared := s.spareScript()
 	if spared {
 		s.end.Cause, s.aborted, s.killAt = Stopped, true, after(s.KillAfter)
@@ -344,12 +360,13 @@ func (s *supervisor) listChildren() {
 }
 
 func (s *supervisor) beginStopping() {
-	s.phase = stopping
+	s.phase, s.stoppedAt = stopping, min(s.stoppedAt, bootTime())
 	s.explainAt, s.termAt, s.killAt = endless, endless, min(s.killAt, after(s.KillAfter))
 }
 
 // terminate sends TERM to all processes: first to the group, which needs no search.
 func (s *supervisor) terminate() {
+	s.findRemoteWork(false)
 	s.beginStopping()
 	if !s.end.Started {
 		return
@@ -362,8 +379,7 @@ func (s *supervisor) terminate() {
 }
 
 func (s *supervisor) terminateStrays(startedBefore time.Duration) {
-	f := s.family
-	f.sessions = maps.Clone(f.sessions)
+	f := s.family.clone()
 	s.tasks.Go(func() { f.terminateStrays(startedBefore) })
 }
 
@@ -398,6 +414,7 @@ func (s *supervisor) guardEnded() {
 // processes, and can tell when none is left. While the lock is renewed, killAll continues until an
 // interrupt, so that no other client gets the lock.
 func (s *supervisor) killAll() {
+	s.findRemoteWork(true)
 	s.family.signalGroup(unix.SIGKILL)
 	s.guard.kill()
 	stuckAt, until := after(stuckAfter), endless
@@ -430,7 +447,13 @@ func (s *supervisor) readLastReports() {
 				return
 			case r.event == commandStarted:
 				s.end.Started = true
-			case r.event == nothingLeft, r.event == allKilled:
+			case r.event == commandEnded && r.at < s.stoppedAt:
+				s.onExit(r)
+			case r.event == childFailed:
+				s.noteFailedChild(r)
+			case r.event == nothingLeft:
+				s.end.GoneAt, s.end.Complete = r.at, r.at < s.stoppedAt
+			case r.event == allKilled:
 				s.end.GoneAt = r.at
 			}
 		case <-limit:

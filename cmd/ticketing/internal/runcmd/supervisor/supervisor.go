@@ -59,7 +59,7 @@ type Job struct {
 	Timeout        time.Duration        // limit for the command; 0 means unlimited
 	KillAfter      time.Duration        // the longest time between TERM and KILL
 	Children       Children             // what becomes of those that outlive the command
-	ChildrenTime   ChildrenTime         // only with AwaitWork
+	ChildrenTime   func() time.Duration // their limit with AwaitWork, from the command's end
 	FinishesOnTerm bool                 // the command completes its work after TERM, so TERM does not interrupt it
 	SuccessCodes   []int                // exit codes that mean success, besides 0
 	WatchKeys      bool                 // Ctrl-C is an interrupt also if the terminal sends it only to the command
@@ -70,22 +70,22 @@ type Job struct {
 	Notify         func(message string) // explains why the job waits
 	Signals        <-chan os.Signal     // forwarded to the command
 	Stuck          func(left []int)     // called once when processes can't be killed
+
+	// IsRemote reports whether the work of a process with these arguments goes on after it was stopped, or killed.
+	IsRemote func(argv []string, killed bool) bool
 }
 
 // Children says how long Run waits for the children of a command that has ended by itself. It never waits for a daemon.
 //
 // A process in another session that still writes to the job's output may be a daemon, or work that su has started. It
-// gets KillAfter, and is then spared.
+// gets KillAfter, and is then spared. Process 1 can't spare a daemon, so it gives each one KillAfter.
 type Children int
 
 const (
 	CleanUp   Children = iota // they get KillAfter
-	AwaitWork                 // they get ChildrenTime, and stopping them is a failure
+	AwaitWork                 // after a success, they get ChildrenTime, and stopping them is a failure
 	AwaitAll                  // they have no limit, and neither do possible daemons
 )
-
-// ChildrenTime returns the limit for the children of a command that has just ended.
-type ChildrenTime func(succeeded bool) time.Duration
 
 // Cause is why a command ended.
 type Cause int
@@ -123,8 +123,19 @@ type End struct {
 	// Disturbed means that the command didn't end by itself: run has stopped it, or an interrupt has arrived before its end.
 	Disturbed bool
 
-	// ChildrenOverran means that the command has succeeded, but that a time limit has ended the wait of AwaitWork.
+	// Remote means that a process that run was about to signal had work elsewhere. See Job.IsRemote.
+	Remote bool
+
+	// Succeeded means that the command itself has finished its work, whatever has happened afterwards.
+	Succeeded bool
+	// Complete means, with Succeeded, that its children have ended by themselves too. Cause may have come later.
+	Complete bool
+	// ChildrenStopped means, with Succeeded, that the run has failed because something ended the wait for its children.
+	ChildrenStopped bool
+	// ChildrenOverran means, with ChildrenStopped, that this was a time limit of AwaitWork.
 	ChildrenOverran bool
+	// FailedChild is, with Succeeded, the first child that has outlived the command and failed by itself, or nil.
+	FailedChild *ChildFailure
 
 	// The children that outlived the command, as "NAME[PID]".
 	CutShort bool     // run stopped some, even if it could not list them
@@ -137,6 +148,12 @@ type End struct {
 	OutputErr error  // why some output was not passed on; GoodExit is then false
 
 	ctrlC int // see PassOnCtrlC
+}
+
+// ChildFailure is the end of a child process that has failed.
+type ChildFailure struct {
+	Name string // as "NAME[PID]"
+	Exit int    // as a shell reports it
 }
 
 // MaxListed is the number of processes that a message lists.
