@@ -11,7 +11,7 @@ import (
 
 func TestLockChangesOnlyTheNamedLines(t *testing.T) {
 	const text = "0 2 * * * /opt/report.sh\n0 3 * * * logrotate\n0 14 * * * /opt/report.sh\n"
-	const flags = " * * * RUN t/report.sh-H --schedule '0 2 * * *' --schedule '0 14 * * *' --wait-children --addr 127.0.0.1:5225 -- /opt/report.sh\n"
+	const flags = " * * * RUN t/report.sh-H --schedule '0 2 * * *' --schedule '0 14 * * *' --addr 127.0.0.1:5225 -- /opt/report.sh\n"
 	const want = "0 2" + flags + "0 3 * * * RUN t/logrotate-H@web1 --watch-only --schedule '0 3 * * *' -- logrotate\n0 14" + flags
 	other := crontabMachine()
 	other.Name = "web2"
@@ -31,12 +31,12 @@ func TestLockChangesOnlyTheNamedLines(t *testing.T) {
 
 func TestLockEditsOrRefusesALine(t *testing.T) {
 	for text, want := range map[string]string{
-		"@daily RUN backup/web1 --schedule @daily --watch-only -- a \\% b": "@daily RUN backup --schedule @daily --wait-children --addr 127.0.0.1:5225 -- a \\% b\n",
-		"@daily cd / && RUN --watch-only=true $(hostname)-a -- a":          "@daily cd / && RUN a --schedule @daily --wait-children --addr 127.0.0.1:5225 -- a\n",
+		"@daily RUN backup/web1 --schedule @daily --watch-only -- a \\% b": "@daily RUN backup --schedule @daily --addr 127.0.0.1:5225 -- a \\% b\n",
+		"@daily cd / && RUN --watch-only=true $(hostname)-a -- a":          "@daily cd / && RUN a --schedule @daily --addr 127.0.0.1:5225 -- a\n",
 		"@daily RUN k --watch-only --schedule @daily --zone UTC -- a":      "cannot lock line 1: cron reads the times in Europe/Berlin",
-		"@daily RUN k --watch-only --once-per day -- a":                    "@daily RUN k --once-per day --wait-children --addr 127.0.0.1:5225 -- a\n",
+		"@daily RUN k --watch-only --once-per day -- a":                    "@daily RUN k --once-per day --addr 127.0.0.1:5225 -- a\n",
 
-		"@daily a &":                            `@daily RUN a-H --schedule @daily --wait-children --addr 127.0.0.1:5225 -- "${SHELL:-/bin/sh}" -c 'a &'` + "\n",
+		"@daily a &":                            `@daily RUN a-H --schedule @daily --addr 127.0.0.1:5225 -- "${SHELL:-/bin/sh}" -c 'a &'` + "\n",
 		"@daily a\n@daily a":                    "cannot lock line 2: line 1 has the same key, and both start on Mon 2 Mar at 00:00",
 		"@daily a\n*/5 * * * * a":               "only one of them runs",
 		"@daily date +%F >a":                    "cannot lock line 1: Debian's cron ends the command",
@@ -92,7 +92,7 @@ func TestAWrappedLineIsLockedOnlyOnTheServerOfTheCommand(t *testing.T) {
 	text := fmt.Sprintf(watched, "k", "") + fmt.Sprintf(watched, "l", "--addr 127.0.0.1:2 ")
 	o := crontab.Options{Server: []string{"--addr", "127.0.0.1:1"}, Lock: []string{"k"}}
 	got, notes, err := wrappedText(t, crontabMachine(), text, o)
-	want := "@daily RUN k --schedule @daily --wait-children --addr 127.0.0.1:1 -- a\n" + fmt.Sprintf(watched, "l", "--addr 127.0.0.1:2 ")
+	want := "@daily RUN k --schedule @daily --addr 127.0.0.1:1 -- a\n" + fmt.Sprintf(watched, "l", "--addr 127.0.0.1:2 ")
 	if got != want || !strings.HasPrefix(notes, "line 2: left as it is: its client flags differ") {
 		t.Errorf("got %s%s%v", got, notes, err)
 	}

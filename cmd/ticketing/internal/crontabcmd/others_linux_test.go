@@ -41,7 +41,7 @@ func TestAManagedLineGetsATemplateForItsTool(t *testing.T) {
 
 		_, _, err := wrappedText(t, crontabMachine(), text, crontab.Options{LeaveManaged: true, Lock: []string{"a"}})
 		refusal := keyHash.ReplaceAllString(fmt.Sprint(err), "-H")
-		if !strings.Contains(refusal, "without its lock") || !strings.Contains(refusal, "run a-H --schedule @daily --wait-children") {
+		if !strings.Contains(refusal, "without its lock") || !strings.Contains(refusal, "run a-H --schedule @daily --addr") {
 			t.Errorf("locked:\n%sgot %v", text, err)
 		}
 	}

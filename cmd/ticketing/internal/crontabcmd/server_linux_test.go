@@ -21,7 +21,7 @@ func TestALockedEntryNamesItsServer(t *testing.T) {
 	for _, c := range []struct{ clientDir, text, server, want string }{
 		{"", "@daily a", "", localAddr + " -- a"},
 		{"", "@daily RUN k --token-file /etc/passwd -- a", "", localAddr + " -- a"},
-		{"", "TICKETING_ADDR=b:1\n@daily a", "", "children -- a"},
+		{"", "TICKETING_ADDR=b:1\n@daily a", "", "@daily -- a"},
 		{"", sourcing, "", "cannot lock line 1: the entry names no server"},
 		{"", sourcing, localAddr, localAddr + " -- a"},
 		{dir, "@daily a", "", "cannot lock line 1: the entry names no server, and a client file"},

@@ -308,7 +308,7 @@ func (p *plan) addedFlags(schedules []*schedule.Schedule, has Run) (words []stri
 	if getsFirstSchedule && has.Zone == "" && inherited != "" && inherited != j.env.cronZone() {
 		words = append(words, "--zone", written(j.env.cronZone()))
 	}
-	if p.locks && !has.WaitsForChildren { // any program may start tasks in the background
+	if p.locks && j.isDispatcher() && !has.WaitsForChildren { // its tasks may outlast its next scheduled time
 		words = append(words, "--wait-children")
 	}
 	return words
