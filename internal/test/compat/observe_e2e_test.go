@@ -215,7 +215,7 @@ func (o *observer) use() {
 		_, _, code := o.run(line)
 		o.note("exit", fmt.Sprint(code), line)
 	}
-	o.start("acquire k --lease 30s --wait 190s") // a longer wait could be that of a standby
+	o.start("acquire k --lease 30s --wait 190s")
 	testenv.Await(o.t, "the waiter", func() bool {
 		answer, _ := o.ask("/api/v1/overview", "")
 		return strings.Contains(answer, `"contended":[{`)
