@@ -65,6 +65,8 @@ func TestALateSuccessNeedsTheLatestRunToBeLost(t *testing.T) {
 	again.Kind, again.Options.Again = KindRun, true
 	claimed := hourly("a", 1)
 	claimed.Claim, claimed.Attempt = Claim{1}, 1
+	undelivered := Command{Kind: KindRevoke, Key: "a", Token: 2, Attempt: 1}
+	crash := Command{Kind: KindRecover, Recovery: new(CrashRecovery(time.Minute))}
 	for name, c := range map[string]struct {
 		before []Command
 		want   Status
@@ -76,10 +78,10 @@ func TestALateSuccessNeedsTheLatestRunToBeLost(t *testing.T) {
 		"a later watched run":    {[]Command{watched(time.Hour + time.Minute)}, NotCurrent},
 		"a forgotten job":        {[]Command{{Kind: KindRemove, Key: "a"}}, NotCurrent},
 		"an earlier watched run": {[]Command{watched(time.Minute)}, RecordedLate},
-		"an undelivered grant":   {[]Command{claimed, {Kind: KindRevoke, Key: "a", Token: 2, Attempt: 1}}, RecordedLate},
+		"an undelivered grant":   {[]Command{claimed, undelivered}, RecordedLate},
 		"a waiter":               {[]Command{awaiting("a", 2)}, RecordedLate},
 		"a reset":                {[]Command{{Kind: KindReset, Key: "a"}}, RecordedLate},
-		"a grace period":         {[]Command{{Kind: KindRecover, Recovery: new(CrashRecovery(time.Minute))}}, RecordedLate},
+		"a grace period":         {[]Command{crash}, RecordedLate},
 	} {
 		t.Run(name, func(t *testing.T) {
 			wantStatus(t, withLostRun(t), c.want, append(c.before, inTime(1, Succeeded))...)

@@ -1,7 +1,7 @@
 package lock
 
-// A reservation is an exclusive grant that its token has extended, often by hours. It needs no renewals, and its deadline
-// is an ordinary one. It stays a reservation until it ends.
+// A reservation is an exclusive grant that its token has extended, often by hours. It needs no renewals, and its
+// deadline is an ordinary one. It stays a reservation until it ends.
 //
 // Invariant: the lease of a grant is never the length of its reservation, because grace periods follow the leases.
 //

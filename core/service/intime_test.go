@@ -30,12 +30,13 @@ func (c *client) finishFirstRun(x *wire.Fields) {
 func TestALateResultInTheEntryOfTheExpiryDecidesAboutTheWaiters(t *testing.T) {
 	unsure := resultInTime(wire.OutcomeSucceeded, 0)
 	unsure.InTime = false
+	stopped := resultInTime(wire.OutcomeTimedOut, wire.ExitStoppedChildren)
 	for name, c := range map[string]struct {
 		result *wire.Fields
 		want   string
 	}{
 		"a success":        {resultInTime(wire.OutcomeSucceeded, 0), "D3 R0:late D2"},
-		"stopped children": {resultInTime(wire.OutcomeTimedOut, wire.ExitStoppedChildren), "F2:no_takeover F3:no_takeover R0:late"},
+		"stopped children": {stopped, "F2:no_takeover F3:no_takeover R0:late"},
 		"remote work":      {resultInTime(wire.OutcomeTimedOut, wire.ExitRemoteWork), "N0 A2"},
 		"a failure":        {resultInTime(wire.OutcomeFailed, 1), "N0 A2"},
 		"not in time":      {unsure, "N0 A2"},

@@ -35,7 +35,7 @@ type losses struct {
 	observer LossObserver // may be nil
 
 	forced  recent[uint64, string]             // the keys of the grants that an admin has ended, by fencing token
-	voided  recent[uint64, string]             // likewise, those whose last renewal failed only because of a grace period
+	voided  recent[uint64, string]             // likewise, those whose last renewal a grace period has refused
 	refused recent[lock.Holder, time.Duration] // the machine time at which a connection's client token was revoked
 
 	table     *table
