@@ -189,10 +189,16 @@ func upgradeAndRollBack(t *testing.T, all servers) {
 	}
 	change(all[1:], current)
 	all.awaitLevel(t, lock.BaseLevel)
+	_, err := try(t, current, all.args("acquire", "too-early", "--for", "2h")...)
+	if err == nil || !strings.Contains(err.Error(), "ticketing upgrade finalize") {
+		t.Errorf("a reservation before the upgrade is final: got %v, want the step that enables it", err)
+	}
 	change(all, old)
 	change(all, current)
 
-	all.awaitAdmin(t, "nothing to do", "upgrade", "finalize")
+	all.awaitAdmin(t, "ticketing upgrade finalize", "status")
+	all.awaitAdmin(t, "all features are", "upgrade", "finalize")
+	all.awaitLevel(t, lock.Level)
 	all.awaitAdmin(t, "healthy: locks are granted", "status")
 	if status := all.awaitAdmin(t, "{", "status", "--json"); strings.Contains(status, `"enables"`) {
 		t.Errorf("status after the upgrade:\n%s", status)
@@ -205,6 +211,23 @@ func upgradeAndRollBack(t *testing.T, all servers) {
 	for _, g := range append(held, all.acquire(t, current)) {
 		all.release(t, current, g)
 	}
+	all.checkReservationSurvivesKills(t)
+}
+
+// checkReservationSurvivesKills kills each server in turn, and so also the leader.
+func (all servers) checkReservationSurvivesKills(t *testing.T) {
+	current := testenv.Program(t)
+	token := must(t, current, all.args("acquire", "staging", "--for", "2h", "--note", "build 812")...)
+	for _, s := range all {
+		s.Kill()
+		s.Start()
+		all.awaitReady()
+	}
+	_, err := try(t, current, all.args("acquire", "staging", "--lease", "30s", "--wait", "1s")...)
+	if text := fmt.Sprint(err); !strings.Contains(text, "reserved") || !strings.Contains(text, "build 812") {
+		t.Errorf("got %v, want the reservation with its note", err)
+	}
+	all.release(t, current, grant{"staging", token})
 }
 
 func TestClientsAndServersOfDifferentVersions(t *testing.T) {
