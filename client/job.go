@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,12 +34,11 @@ const (
 // ctx ends, running work is cancelled, and later calls do nothing.
 //
 // options must say what keeps other hosts from repeating a run: Schedule, OncePer, Cooldown or Minimum. With only the
-// last two, the function skips the run if the key is unavailable, unless Wait is set. To run work in each call on each
-// host, set EveryCall instead.
+// last two, one must be at least a second, and the function skips the run if the key is unavailable, unless Wait is
+// set. To run work in each call on each host, set EveryCall instead.
 //
-// Job fails without one of these, if the key or an option is invalid, if Cooldown or Minimum is below a second, or if
-// ScheduledAt or StartedAt is set. Only a server checks the text of a schedule, so an invalid schedule is logged at
-// each call instead.
+// Job fails without one of these, if the key or an option is invalid, or if ScheduledAt or StartedAt is set. Only a
+// server checks the text of a schedule, so an invalid schedule is logged at each call instead.
 func (b *Broker) Job(
 	ctx context.Context, key string, options HoldOptions, work func(ctx context.Context, lock *Ticket) error,
 ) (func(), error) {
@@ -51,17 +49,12 @@ func (b *Broker) Job(
 	if _, err := newHolder(b, []string{key}, options); err != nil {
 		return nil, err
 	}
-	if f := cmp.Or(checkGuard("Cooldown", options.Cooldown), checkGuard("Minimum", options.Minimum)); f != nil {
+	if f := options.checkGuard(); f != nil {
 		return nil, &callError{op: "hold", key: key, fault: *f}
 	}
-	switch {
-	case options.periodic():
-	case options.Cooldown > 0 || options.Minimum > 0:
-		options.Try = options.Try || options.Wait == 0 // a waiter would repeat the run when the cooldown ends
-	case !options.EveryCall:
-		f := invalidOptions("every host would run this job; set Schedule, OncePer, Cooldown or Minimum, " +
-			"or EveryCall if you want that")
-		return nil, &callError{op: "hold", key: key, fault: *f}
+	onlyCoolsDown := !options.periodic() && (options.Cooldown > 0 || options.Minimum > 0)
+	if onlyCoolsDown && options.Wait == 0 {
+		options.Try = true // a waiter would repeat the run when the cooldown ends
 	}
 
 	site := unwind()
@@ -77,12 +70,20 @@ func (b *Broker) Job(
 	}, nil
 }
 
-// checkGuard refuses a Job's cooldown or minimum that is too short to keep another host from repeating the run.
-func checkGuard(name string, d time.Duration) *fault {
-	if d == 0 || d >= time.Second {
-		return nil
+// checkGuard refuses a Job if nothing keeps other hosts from repeating a run, and the caller hasn't chosen that.
+func (o *HoldOptions) checkGuard() *fault {
+	name, guard := "Cooldown", o.Cooldown
+	if o.Minimum > guard {
+		name, guard = "Minimum", o.Minimum
 	}
-	why := fmt.Sprintf("%s must be 1s to 7 days, not %s; a number without a unit counts in nanoseconds", name, d)
+	switch {
+	case o.periodic() || o.EveryCall || guard >= time.Second:
+		return nil
+	case guard == 0:
+		return invalidOptions("every host would run this job; set Schedule, OncePer, Cooldown or Minimum, " +
+			"or EveryCall if you want that")
+	}
+	why := fmt.Sprintf("%s must be 1s to 7 days, not %s; a number without a unit counts in nanoseconds", name, guard)
 	return &fault{kind: ErrUnsupportedDuration, detail: why}
 }
 

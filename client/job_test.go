@@ -93,16 +93,19 @@ func TestAJobMustSayHowOftenItRuns(t *testing.T) {
 func TestAJobRefusesAGuardBelowASecond(t *testing.T) {
 	inLab(t, func(l *lab) {
 		b := l.broker()
-		for _, options := range []HoldOptions{
-			{Cooldown: 60}, {Minimum: 300}, {Cooldown: time.Hour, Minimum: 999 * time.Millisecond},
-			{Schedule: "@daily", Cooldown: 60},
-		} {
+		const brief = 999 * time.Millisecond
+		for _, options := range []HoldOptions{{Cooldown: 60}, {Minimum: 300}, {Cooldown: brief, Minimum: brief}} {
 			_, err := b.Job(l.Context(), "k", options, nil)
 			wantKinds(l, err, "unsupported duration")
 			wantText(l, err, "must be 1s to 7 days", "nanoseconds")
 		}
-		_, err := b.Job(l.Context(), "k", HoldOptions{Cooldown: time.Second}, nil)
-		wantKinds(l, err)
+		for _, options := range []HoldOptions{
+			{Cooldown: time.Second}, {Cooldown: time.Hour, Minimum: brief},
+			{Schedule: "@daily", Cooldown: brief}, {EveryCall: true, Cooldown: brief},
+		} {
+			_, err := b.Job(l.Context(), "k", options, nil)
+			wantKinds(l, err)
+		}
 	})
 }
 
