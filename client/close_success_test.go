@@ -117,6 +117,13 @@ func TestCloseDeliversASuccessWhenTheServerReturns(t *testing.T) {
 		"after Hold has returned": func(l *lab, b *Broker, n *fakeNode, p *peer) {
 			l.succeedUnheard(b, n, p, coolingJob).join()
 		},
+		"of a job that is only recorded": func(l *lab, b *Broker, n *fakeNode, p *peer) {
+			l.succeedUnheard(b, n, p, HoldOptions{Lease: longLease, Record: true}).join()
+		},
+		"while Hold reports a job without a period": func(l *lab, b *Broker, n *fakeNode, p *peer) {
+			l.succeedUnheard(b, n, p, HoldOptions{Lease: longLease, Overdue: time.Hour})
+			l.sleep(time.Second)
+		},
 		"while Hold reports": func(l *lab, b *Broker, n *fakeNode, p *peer) {
 			l.succeedUnheard(b, n, p, scheduled)
 			l.sleep(time.Second)
@@ -145,6 +152,20 @@ func TestCloseDeliversASuccessWhenTheServerReturns(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestCloseWaitsNoLongerForAHandOver(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, n, p := l.openExtended()
+		leader := l.candidate(b, ElectOptions{Lease: longLease})
+		p.grantClaim(wire.Fields{})
+		<-leader.terms
+		n.set(func(n *fakeNode) { n.refuse = true })
+		p.c.Close()
+		leader.finish <- nil
+		leader.wantError()
+		l.begin(closeOf(b)).join().wantTook(closeTimeout)
+	})
 }
 
 func TestCloseWaitsNoLongerForAFailure(t *testing.T) {

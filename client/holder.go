@@ -387,7 +387,7 @@ func (h *holder) release(caller, ctx context.Context, locks []*Ticket, with Rele
 			h.b.releaseLost(t, ReleaseOptions{})
 			continue
 		}
-		if t.isJob && t.preventsRepeat(with) {
+		if t.isJob && with.Outcome == Succeeded && h.campaign == nil { // a hand-over must not delay the exit
 			h.b.awaitAtClose(caller, t)
 			defer h.b.stopAwaitingIfEnded(caller, t)
 		}

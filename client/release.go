@@ -147,7 +147,7 @@ func (b *Broker) releaseInBackground(t *Ticket) {
 	t.endWork(now)
 	with := t.releaseOptions()
 	var c *call
-	if t.preventsRepeat(with) {
+	if t.needsReport(with) {
 		c = b.newReport(t, with, now)
 	} else {
 		c = b.newCompensation(t.key, backgroundReleaseTimeout, now)

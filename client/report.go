@@ -25,12 +25,14 @@ var lateForCooldown = &fault{
 // isDecided reports whether a release with the outcome f, which may be nil, needs no further attempt.
 func (f *fault) isDecided() bool { return f == nil || f == lateForCooldown || f.kind == ErrNotCurrent }
 
-// preventsRepeat reports whether other hosts may repeat the work of t unless this release arrives.
-func (t *Ticket) preventsRepeat(with ReleaseOptions) bool {
-	return with.Cooldown > 0 || with.Outcome == Succeeded && !t.periodEnd.IsZero()
+// needsReport reports whether other hosts may repeat the work of t unless this release arrives, or Close waits for it.
+// Callers hold b.mu.
+func (t *Ticket) needsReport(with ReleaseOptions) bool {
+	_, isAwaited := t.b.awaited[t]
+	return isAwaited || with.Cooldown > 0 || with.Outcome == Succeeded && !t.periodEnd.IsZero()
 }
 
-// newReport is newCompensation for a release that prevents a repeat. It lasts until the run's period and its cooldown
+// newReport is newCompensation for a release that needs a report. It lasts until the run's period and its cooldown
 // are over. Callers hold b.mu, as for cooldownAt.
 func (b *Broker) newReport(t *Ticket, with ReleaseOptions, now time.Duration) *call {
 	useful := max(time.Until(t.periodEnd), with.Cooldown, backgroundReleaseTimeout)
