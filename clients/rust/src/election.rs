@@ -1,6 +1,13 @@
 //! Elections: a hold that is repeated until its function ends by itself, or the program shuts down.
 
-use std::{pin::pin, sync::OnceLock, time::Duration};
+use std::{
+    pin::pin,
+    sync::{
+        OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use tokio::time::sleep;
 
@@ -23,8 +30,10 @@ impl Hold {
     /// - When `shutdown` is ready, the call returns `Ok(Ok(None))`. A leader first signals [`Lock::stopped`], waits for
     ///   `lead` to return, ignores its result, and hands the lock over. **So `lead` must watch for that signal,**
     ///   unless `stoppable` lets the library drop it.
-    /// - After an admin's stop or a lost lock, the call pauses for a second, and becomes a candidate again. As in
-    ///   [`run`](Self::run), a loss is logged and drops the future of `lead`, but not its tasks and threads.
+    /// - After an admin's stop or a lost lock, the call pauses for a second, and becomes a candidate again.
+    ///
+    /// As in [`run`](Self::run), a loss is logged and drops the future of `lead`, but not its tasks and threads. They
+    /// learn of it from [`Lock::stopped`], and the pause lasts for the rest of the lease to give them time to end.
     ///
     /// # Errors
     ///
@@ -53,15 +62,16 @@ impl Hold {
         });
         let ended = loop {
             let leadership = OnceLock::new();
+            let has_returned = AtomicBool::new(false);
             let work = |locks: Vec<Lock>| {
                 let lock = leadership.get_or_init(|| locks[0].clone());
-                lead(lock.clone())
+                note_return(lead(lock.clone()), &has_returned)
             };
             let mut campaign = pin!(self.run_and_release(work, Result::is_err, Outcome::of, |_| None));
-            tokio::select! { biased;
+            let pause = tokio::select! { biased;
                 ended = &mut ending => {
                     let Some(lock) = leadership.get() else { break ended };
-                    lock.ask_to_stop(Stop { by: "this program".into(), reason: "it is shutting down".into() });
+                    lock.ask_to_stop(Stop::by_election("it is shutting down"));
                     match campaign.await {
                         Ok(returned) => return Ok(returned.map(Some)), // it had already returned by itself
                         Err(_) => break ended,
@@ -69,13 +79,17 @@ impl Hold {
                 }
                 result = &mut campaign => match result {
                     Ok(returned) => return Ok(returned.map(Some)),
-                    Err(err) if matches!(err.kind(), ErrorKind::Lost | ErrorKind::Stopped) => {}
+                    Err(err) if err.kind() == ErrorKind::Stopped => PAUSE,
+                    Err(err) if err.kind() == ErrorKind::Lost => {
+                        let dropped = leadership.get().filter(|_| !has_returned.load(Ordering::Relaxed));
+                        dropped.map_or(PAUSE, |lock| lock.end().remaining().max(PAUSE))
+                    }
                     Err(err) => return Err(err),
                 },
-            }
+            };
             tokio::select! { biased;
                 ended = &mut ending => break ended,
-                () = sleep(PAUSE) => {}
+                () = sleep(pause) => {}
             }
         };
         ended.map(|()| Ok(None))
@@ -88,4 +102,11 @@ impl Hold {
         }
         Ok(())
     }
+}
+
+/// Sets `has_returned` unless the future is dropped first.
+async fn note_return<F: Future>(leading: F, has_returned: &AtomicBool) -> F::Output {
+    let output = leading.await;
+    has_returned.store(true, Ordering::Relaxed);
+    output
 }

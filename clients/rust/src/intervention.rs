@@ -12,13 +12,17 @@ use crate::wire::extension::Frame;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Stop {
-    /// The admin who made the request, or "this program" if an [election](crate::Hold::elect) is shutting down.
+    /// The admin who made the request, or "this program" if it comes from an [election](crate::Hold::elect).
     pub by: String,
     /// The reason that the admin gave.
     pub reason: String,
 }
 
 impl Stop {
+    pub(crate) fn by_election(reason: &str) -> Self {
+        Self { by: "this program".into(), reason: reason.into() }
+    }
+
     pub(crate) fn from_reply(reply: &Frame<'_>) -> Option<Self> {
         (reply.stop != 0).then(|| Self { by: reply.by.into(), reason: reply.reason.into() })
     }

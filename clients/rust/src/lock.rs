@@ -213,13 +213,13 @@ impl Lock {
     }
 
     /// An admin's request to stop the work, once it has arrived. It is always `None` unless you have called
-    /// [`Hold::stoppable`](crate::Hold::stoppable), or an [election](crate::Hold::elect) is shutting down.
+    /// [`Hold::stoppable`](crate::Hold::stoppable), or an [election](crate::Hold::elect) tells its leader to stop.
     pub fn stop_request(&self) -> Option<&Stop> {
         self.0.stop.get()
     }
 
-    /// Waits until an admin asks the work to stop, or an [election](crate::Hold::elect) shuts down. See
-    /// [`Hold::stoppable`](crate::Hold::stoppable).
+    /// Waits until an admin asks the work to stop. See [`Hold::stoppable`](crate::Hold::stoppable). In an
+    /// [election](crate::Hold::elect), it also returns at a shutdown, and when the leadership has ended for any reason.
     ///
     /// # Cancellation safety
     ///
@@ -292,12 +292,15 @@ impl Lock {
         alive
     }
 
-    /// Ends the lock for everybody who looks at it.
+    /// Ends the lock for everybody who looks at it. A leader's tasks may watch only for a stop, so they get one.
     pub(crate) fn finish(&self) {
         self.finish_because(None);
+        if self.leads() {
+            self.ask_to_stop(Stop::by_election("it is no longer the leader"));
+        }
     }
 
-    /// Like [`finish`](Self::finish), with the reason that a server has given.
+    /// Ends the lock with the reason that a server has given.
     pub(crate) fn finish_because(&self, ending: Option<EndCause>) {
         let mut lease = self.lease();
         (lease.over, lease.ending) = (true, ending.or(lease.ending));

@@ -3,7 +3,7 @@
 use std::{future::pending, time::Duration};
 
 use tokio::{
-    sync::Mutex,
+    sync::{Mutex, mpsc},
     time::{Instant, sleep, timeout},
 };
 
@@ -101,6 +101,29 @@ async fn a_stop_a_loss_and_a_maximum_lead_to_another_campaign() {
     });
     let (result, starts) = election.await.unwrap();
     assert_eq!((result.unwrap(), starts), (Ok(Some("resigned")), vec![0, 1, 2, 17]));
+}
+
+/// Dropping a task's handle doesn't end the task.
+#[tokio::test(start_paused = true)]
+async fn a_spawned_leader_is_told_of_a_loss_and_has_time_to_end() {
+    let (broker, server) = testing::start();
+    let (record, mut events) = mpsc::unbounded_channel();
+    let lead = move |lock| {
+        let record = record.clone();
+        tokio::spawn(async move {
+            record.send("began").unwrap();
+            stop_slowly(lock).await.unwrap_err();
+            record.send("ended").unwrap();
+        })
+    };
+    let election = tokio::spawn(broker.hold(["k"]).elect(pending::<()>(), lead));
+    let mut next = async || timeout(secs(15), events.recv()).await.unwrap().unwrap();
+    assert_eq!(next().await, "began");
+    sleep(secs(1)).await;
+    server.revoke("k");
+    assert_eq!([next().await, next().await], ["ended", "began"]);
+    election.abort();
+    assert_eq!(next().await, "ended");
 }
 
 #[tokio::test(start_paused = true)]
