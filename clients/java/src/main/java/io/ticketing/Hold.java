@@ -119,14 +119,12 @@ final class Hold {
         return true;
     }
 
-    /** Closes this hold, and moves its grants and its maximum to a new one. Returns false if the work had to end. */
+    /** Closes this hold, and moves its grants to a new one. Returns false if the work had to end. */
     synchronized boolean passTo(Hold next) {
         if (!mayWork()) {
             return false;
         }
         next.grants.addAll(grants);
-        next.began = began;
-        next.maximum = maximum;
         ALL.add(next);
         grants.forEach(grant -> grant.hold = next);
         isPassedOn = true;
@@ -354,7 +352,8 @@ final class Hold {
         }
     }
 
-    private synchronized boolean isHandOver() {
+    /** Reports whether a leader was told to end, by a shutdown or an admin. */
+    synchronized boolean isHandOver() {
         return terms.isElection() && (stop != null || isLeft);
     }
 

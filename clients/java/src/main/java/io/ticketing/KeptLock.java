@@ -6,14 +6,19 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 
 /**
  * An exclusive lock that the application has closed inside a {@link Transaction}. It stays held until that ends, or the
  * next holder would read the old data. It never makes its thread wait for another lock, and lasts for one lease at
- * most, so it can't cause a lasting deadlock.
+ * most, so it can't cause a lasting deadlock. It has no maximum, because the work has ended.
  */
 final class KeptLock {
+    /** How long a close waits for its renewal at most, and how often it looks for the answer. */
+    private static final Duration CONFIRM_TIME = Duration.ofSeconds(10);
+    private static final Duration CHECK_TIME = Duration.ofNanos(250_000);
     /** The locks that a thread keeps, also for transactions that are suspended. */
     private static final ThreadLocal<Queue<KeptLock>> OF_THREAD = ThreadLocal.withInitial(ConcurrentLinkedQueue::new);
 
@@ -49,11 +54,33 @@ final class KeptLock {
         Hold hold = new Hold(closing.locks, terms, closing.owner, closing.source);
         hold.endWork();
         boolean hasPassed = closing.passTo(hold);
-        if (hasPassed) {
+        if (!hasPassed) {
+            return false;
+        }
+        confirm(hold);
+        if (hold.isHeld()) {
             hold.owner.handOff();
             new KeptLock(hold, transaction.get(), outcome, cooldown).start();
+        } else {
+            hold.close(outcome, cooldown); // throws the loss
         }
-        return hasPassed;
+        return true;
+    }
+
+    /** Renews once. As a release would, that finds a loss while the transaction can still roll back. */
+    private static void confirm(Hold hold) {
+        Deadline asked = Deadline.now();
+        Deadline end = asked.plus(CONFIRM_TIME);
+        Predicate<Grant> isPending = grant -> grant.lease.awaits(asked) && !grant.lease.hasFailed();
+        hold.extend(Deadline.FOREVER); // asks for a renewal at once
+        boolean wasInterrupted = false;
+        while (hold.grants().stream().anyMatch(isPending) && hold.isHeld() && !end.passed()) {
+            wasInterrupted |= Thread.interrupted();
+            LockSupport.parkNanos(CHECK_TIME.toNanos());
+        }
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Gives a new hold the keys that this thread's transaction keeps from an identical request, if there are any. */
@@ -69,7 +96,6 @@ final class KeptLock {
     /** Releases all locks that this thread keeps, before it asks for a key. */
     static void releaseBefore(String key) {
         for (KeptLock kept : OF_THREAD.get()) {
-            kept.noteLoss();
             kept.releaseEarly("this thread has asked for \"" + key + "\" in another request or transaction");
         }
     }
@@ -106,9 +132,9 @@ final class KeptLock {
         }
     }
 
-    /** Tells the transaction if the lock is lost. The maximum was meant for the work, which has ended in time. */
+    /** Tells the transaction if the lock is lost. */
     void noteLoss() {
-        if (hold.state().equals("lost") && !hold.isTimedOut()) {
+        if (hold.state().equals("lost")) {
             transaction.noteLoss(hold.whyEnded(null));
         }
     }
@@ -128,6 +154,7 @@ final class KeptLock {
         try {
             hold.close(outcome, cooldown);
         } catch (TicketingException e) {
+            noteLoss();
             Transport.LOG.log(Level.WARNING, "a lock that was kept for a transaction ended badly: " + e.getMessage());
         } finally {
             forget();

@@ -457,7 +457,8 @@ public final class LockRequest {
      * work to end, and becomes a candidate again a second later. The call outlasts outages.
      *
      * <p>To shut down, interrupt the calling thread. The call then interrupts the work, waits for it, and hands the
-     * lock over, which counts as a success. An exit of the JVM does the same, but waits for 5 seconds at most.
+     * lock over, which counts as a success. An exit of the JVM does the same, but waits for 5 seconds at most. If the
+     * work returns a future, its task must watch the lock, because only a loss cancels it.
      *
      * @throws TicketingException if retrying can't help, for example because the server denies access to the key
      * @throws IllegalArgumentException if the request has several keys, or an option that contradicts an election.

@@ -20,6 +20,8 @@ final class Release implements Exit.Duty {
     private final JsonObject body;
     private final Diagnosis diagnosis;
     private final Attempts attempts;
+    /** The release reports a job's success, for which an exit waits. */
+    private final boolean isAwaitedAtExit;
     private final Deadline began = Deadline.now();
     /** What a batch has decided, or null. */
     private Answer decision;
@@ -33,6 +35,7 @@ final class Release implements Exit.Duty {
         transport = grant.hold.locks.transport;
         attempts = transport.attempts(Attempts.URGENT);
         diagnosis = grant.diagnosisOfRelease(outcome);
+        isAwaitedAtExit = outcome == Outcome.SUCCEEDED && grant.hold.terms.isJob() && !grant.hold.isHandOver();
         body = grant.request();
         if (outcome != null) {
             body.addProperty("outcome", outcome.wireName());
@@ -93,7 +96,7 @@ final class Release implements Exit.Duty {
 
     /** Releases the key, and goes on in the background after the deadline. "not_current" means that it was lost. */
     Answer finish(Deadline deadline) {
-        if (isNeededSuccess()) {
+        if (isAwaitedAtExit) {
             Exit.add(this);
         }
         boolean goesOn = false;
@@ -119,12 +122,8 @@ final class Release implements Exit.Duty {
         return answer.is(Answer.OK) && answer.flag("late") && !cooldown.isZero();
     }
 
-    private boolean isNeededSuccess() {
-        return outcome == Outcome.SUCCEEDED && grant.hold.terms.dependsOnSuccess();
-    }
-
     private void letExit() {
-        if (isNeededSuccess()) {
+        if (isAwaitedAtExit) {
             Exit.remove(this);
         }
     }

@@ -83,8 +83,7 @@ final class Runner {
         } catch (CancellationException e) {
             return Outcome.INTERRUPTED;
         } catch (InterruptedException e) {
-            boolean ignoresCancel = future.getClass() == CompletableFuture.class;
-            if (ignoresCancel && lock.hold.mayWork()) {
+            if (ignoresCancel(future) && lock.hold.mayWork()) {
                 outlasting = (CompletableFuture<?>) future;
                 throw e;
             }
@@ -98,19 +97,24 @@ final class Runner {
         }
     }
 
+    private static boolean ignoresCancel(Future<?> future) {
+        return future.getClass() == CompletableFuture.class;
+    }
+
     /**
-     * Goes on waiting after a stop, and always for a leader. A cancelled future is done at once, but its task can still
-     * be working.
+     * Goes on waiting after a stop or a leader's shutdown, because a cancelled future is done at once, but its task can
+     * still be working. After a loss, a leader waits only for a task that a cancel wouldn't interrupt.
      */
     private void get(Future<?> future) throws ExecutionException, InterruptedException {
         try {
             future.get();
         } catch (InterruptedException e) {
-            if (lock.hold.terms.isElection()) {
+            boolean isLeader = lock.hold.terms.isElection();
+            if (isLeader && ignoresCancel(future)) {
                 get(future);
                 return;
             }
-            boolean isComplete = lock.stopRequest().isPresent() && awaitWhileHeld(future);
+            boolean isComplete = (isLeader || lock.stopRequest().isPresent()) && awaitWhileHeld(future);
             if (!isComplete) {
                 throw e;
             }
@@ -176,7 +180,9 @@ final class Runner {
         if (wasStopped) {
             throw lock.hold.whyEnded(null);
         }
-        if (cutOff && lock.hold.terms.dependsOnSuccess() && !closedByWorker) {
+        Terms terms = lock.hold.terms;
+        boolean dependsOnSuccess = terms.mustRecord() || !terms.cooldown().isZero();
+        if (cutOff && dependsOnSuccess && !closedByWorker) {
             Thread.interrupted();
             throw new InterruptedException("hold \"" + lock.key() + "\": the run was interrupted, and doesn't count");
         }

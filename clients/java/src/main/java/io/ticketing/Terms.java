@@ -64,11 +64,6 @@ record Terms(List<String> keys, JsonObject options, Duration lease, Duration pac
         }
     }
 
-    /** Reports whether the record of a success keeps the job from running again, or from being overdue. */
-    boolean dependsOnSuccess() {
-        return mustRecord || !cooldown.isZero();
-    }
-
     /** Reports whether the server records the runs. Their requests can't share a {@link Batch}. */
     boolean isJob() {
         return !LOCK_OPTIONS.containsAll(options.keySet());

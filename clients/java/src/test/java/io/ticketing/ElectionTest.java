@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -83,6 +84,23 @@ class ElectionTest {
         }));
         assertThat(wasHeld).isCompletedWithValue(true);
         assertThat(fake.isHeld("k")).isFalse();
+    }
+
+    @Test
+    void lossCancelsAReturnedTask() throws Exception {
+        FutureTask<?> task = new FutureTask<>(() -> {
+            fake.takeAway("k");
+            block();
+            return null;
+        });
+        request.elect(lock -> {
+            if (terms.incrementAndGet() > 1) {
+                return null;
+            }
+            Transport.THREADS.execute(task);
+            return task;
+        });
+        assertThat(task).isCancelled();
     }
 
     @Test

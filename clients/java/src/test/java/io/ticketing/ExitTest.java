@@ -132,7 +132,7 @@ class ExitTest {
         /** Reports a success as a close does, but doesn't wait half a minute for its confirmation. */
         private static void succeed(Duration lease, Node.Fault release) throws InterruptedException {
             NODE.faults.put("release", release);
-            Hold hold = REQUEST.overdue(ofDays(1)).lease(lease).hold().hold;
+            Hold hold = REQUEST.job().lease(lease).hold().hold;
             hold.abandon();
             hold.grant("k").release(Outcome.SUCCEEDED, null, ZERO, Deadline.now());
             System.out.println("unconfirmed");

@@ -213,6 +213,43 @@ class TransactionTest {
     }
 
     @Test
+    void closeFindsALossThatOnlyTheServerKnows() {
+        FakeServer server = new FakeServer();
+        LockRequest rarelyRenewed = Locks.builder().build(List.of(server)).request(key).lease(ofSeconds(250));
+        fails("lost", () -> transact(() -> rarelyRenewed.run(lock -> server.evict(key))));
+    }
+
+    @Test
+    void closeKeepsAnInterrupt() throws Throwable {
+        transact(() -> {
+            request.run(lock -> Thread.currentThread().interrupt());
+            assertThat(Thread.interrupted()).isTrue();
+            assertThat(fake.isHeld(key)).isTrue();
+        });
+    }
+
+    @Test
+    void lossAlsoFailsACommitThatComesAfterTheLease() {
+        fails("lost", () -> transact(() -> {
+            use(request.lease(ofSeconds(5)));
+            Transaction transaction = SpringTransaction.current().orElseThrow();
+            fake.takeAway(key);
+            Server.await(transaction.locks::isEmpty);
+        }));
+    }
+
+    @Test
+    void maximumEndsWithTheWork() throws Throwable {
+        transact(() -> {
+            long token = use(request.maximum(ofSeconds(4)).lease(ofSeconds(250)));
+            Thread.sleep(4100);
+            assertThat(use(request)).isEqualTo(token);
+        });
+        assertThat(fake.outcomes(key)).containsExactly(Outcome.SUCCEEDED);
+        assertThat(Checks.logged(key)).isEmpty();
+    }
+
+    @Test
     void shedLockKeepsOnlyALockThatIsNoJob() throws Throwable {
         var provider = new TicketingLockProvider(locks).withJobs("job"::equals);
         transact(() -> {
