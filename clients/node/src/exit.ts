@@ -4,7 +4,7 @@ import type { EventEmitter } from 'node:events';
 import { Aborter } from './abort';
 import { SECOND, after, keepAlive, within } from './time';
 
-/** A listener changes how the process reacts to a signal, so only a success that is this late gets one. */
+/** A success that is confirmed as fast as usual leaves the application's signals alone. */
 const LISTEN_AFTER = SECOND;
 const SIGNALS = ['SIGINT', 'SIGTERM'];
 
@@ -48,6 +48,7 @@ export async function delayExit(delivery: Promise<unknown>, timeLeft: () => numb
   const wait = () => {
     const time = timeLeft();
     if (time <= 0) return;
+    abortAtSignal(over); // the application may have added a listener since
     warn(`waiting up to ${Math.ceil(time / SECOND)} s before the exit, to report the job's success`);
     void keepAlive(within(time, delivery, over)).finally(() => over.abort());
   };
@@ -61,13 +62,16 @@ export async function delayExit(delivery: Promise<unknown>, timeLeft: () => numb
   over.abort();
 }
 
-/** The listeners are gone before the application's run, because some of those act only if they are the last one. */
+/**
+ * Listens only to the signals that the application handles, because the others end the process, even if its event loop
+ * is blocked. The listeners are gone before the application's run, because some of those act only if they are the last.
+ */
 function abortAtSignal(aborter: Aborter): void {
-  for (const signal of signals) {
+  const isHandled = ({ name }: ProcessEvent) => process.listenerCount(name) > 0;
+  for (const signal of signals.filter(isHandled)) {
     const ignoreSignal = signal.listen(() => {
       aborter.abort();
-      const isUnhandled = process.listenerCount(signal.name) === 0;
-      if (isUnhandled) process.kill(process.pid, signal.name);
+      if (!isHandled(signal)) process.kill(process.pid, signal.name); // the application has removed its listener
     });
     aborter.listen(ignoreSignal);
   }

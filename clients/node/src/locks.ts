@@ -135,8 +135,8 @@ export class Locks {
    * host.
    *
    * The options must say what keeps other hosts from repeating a run: `schedule`, `oncePer`, `cooldown` or `minimum`.
-   * With only the last two, `wait` defaults to 0. To run the job in each call on each host, set `everyCall` instead.
-   * `cooldown` and `minimum` must be at least a second, and `overdue` at least the time between two runs.
+   * With only the last two, one must be at least a second, and `wait` defaults to 0. To run the job in each call on
+   * each host, set `everyCall` instead.
    *
    * The returned function never rejects. It skips the run if the job has already succeeded, is paused, or is held by
    * another client for the whole `wait`, and it logs every failure. To handle the errors yourself, use `hold`.

@@ -191,15 +191,15 @@ export function electionTerms(key: string, options: ElectOptions): Terms {
 export function schedulerTerms(key: string, options: HoldOptions): Terms {
   checkIsObject(options);
   const terms = new Terms(key, { ...options, job: true });
-  // Shorter times were meant as seconds. They wouldn't keep a run from being repeated, or would alert after each.
-  checkRange('cooldown', options.cooldown || undefined, [SECOND, MAX_COOLDOWN]);
-  checkRange('minimum', options.minimum || undefined, [SECOND, MAX_COOLDOWN]);
-  const interval = options.again ? 0 : terms.interval;
-  checkRange('overdue', options.overdue || undefined, [Math.max(interval, SECOND), Infinity]);
-
   if (terms.isPeriodic) return terms;
+
+  const { cooldown = 0, minimum = 0 } = options;
+  const guard = Math.max(cooldown, minimum);
+  const name = guard === cooldown ? 'cooldown' : 'minimum';
+  // A shorter time was meant as seconds, and wouldn't keep a run from being repeated.
+  if (guard > 0 && !options.everyCall) checkRange(name, guard, [SECOND, MAX_COOLDOWN]);
   // A waiter would repeat the run when the cooldown ends.
-  if (options.cooldown || options.minimum) return new Terms(key, { ...terms.options, wait: options.wait ?? 0 });
+  if (guard > 0) return new Terms(key, { ...terms.options, wait: options.wait ?? 0 });
   const advice = 'pass schedule, oncePer, cooldown or minimum, or everyCall: true if you want that';
   rejectIf(!options.everyCall, `every host would run this job: ${advice}`);
   return terms;
@@ -217,7 +217,7 @@ export class Terms {
   readonly keys: [string, ...string[]];
   readonly options: HoldOptions;
   /** The job's period, or the shortest time that its schedule can have between two runs. Otherwise it is 0. */
-  readonly interval: number;
+  readonly #interval: number;
   readonly lease: number;
   /** A long default lease is renewed like the usual one, because renewals bring the news of a stop or a loss. */
   readonly pace: number;
@@ -243,8 +243,8 @@ export class Terms {
     for (const [name, value] of Object.entries({ ...options, oncePer: this.#period })) checkOption(name, value);
 
     this.options = { ...options };
-    this.interval = schedule ? shortestGap(schedule) * MINUTE : (this.#period ?? 0);
-    this.lease = options.lease ?? defaultLease(this.interval);
+    this.#interval = schedule ? shortestGap(schedule) * MINUTE : (this.#period ?? 0);
+    this.lease = options.lease ?? defaultLease(this.#interval);
     this.pace = options.lease ?? DEFAULT_LEASE;
     this.wait = options.wait ?? Infinity;
     this.maximum = options.maximum ?? Infinity;
@@ -286,7 +286,7 @@ export class Terms {
   earliestEnd(time: number): number {
     if (!this.#period) {
       const minute = Math.floor((time + EARLY) / MINUTE) * MINUTE;
-      return minute + this.interval;
+      return minute + this.#interval;
     }
     const clock = new Date(time).toLocaleTimeString('en-GB', { timeZone: this.#zone });
     const sinceMidnight = Date.parse(`1970-01-01T${clock}Z`) + (time % SECOND);
@@ -334,8 +334,7 @@ function checkOption(name: string, value: unknown): void {
 }
 
 function checkRange(name: string, value: unknown, [low, high]: [number, number]): void {
-  const isInRange = typeof value === 'number' && value >= low && value <= high;
-  if (isInRange || value === undefined) return;
+  if (typeof value === 'number' && value >= low && value <= high) return;
   const names = name === 'oncePer' ? `${Object.keys(PERIODS).join(', ')} or ` : '';
   const advice = `use ${names}a number from ${low} to ${high}; times are milliseconds`;
   throw new RangeError(`invalid ${name} ${inspect(value)}: ${advice}`);

@@ -7,7 +7,7 @@ import { describe, test } from 'node:test';
 import { scripted, until } from './servers.mjs';
 
 const JOB = "await locks.hold('k', { job: true, lease: 250_000 }, () => {});";
-const HANDLER = "process.on('SIGTERM', () => console.log('handled'));";
+const HANDLER = "const handle = () => console.log('handled'); process.on('SIGTERM', handle);";
 const WAITING = /waiting up to \d+ s before the exit/;
 
 /** Starts a program whose server has no leader after the grant, until the test sets `isUp`. */
@@ -65,13 +65,22 @@ describe('the end of a process', { concurrency: true }, () => {
     ['without a handler', JOB, [null, 'SIGTERM']],
     ['with a handler', HANDLER + JOB, [0, null]],
     ['with a handler that is added later, and runs once', JOB + HANDLER.replace('.on', '.once'), [0, null]],
+    ['with a handler that has been removed', `${HANDLER}${JOB}process.off('SIGTERM', handle);`, [null, 'SIGTERM']],
   ]) {
     test(`comes with a signal, ${situation}`, async (t) => {
       const program = await start(t, source);
       await program.logged(WAITING);
       program.child.kill('SIGTERM');
       assert.deepEqual(await program.ended, expected);
-      assert.equal(program.output.split('handled').length - 1, source === JOB ? 0 : 1);
+      assert.equal(program.output.split('handled').length - 1, expected[1] ? 0 : 1);
     });
   }
+
+  test('comes with a signal, although the event loop is blocked', async (t) => {
+    const block = "console.log('blocked'); Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);";
+    const program = await start(t, JOB + block);
+    await program.logged(/blocked/);
+    program.child.kill('SIGTERM');
+    assert.deepEqual(await program.ended, [null, 'SIGTERM']);
+  });
 });

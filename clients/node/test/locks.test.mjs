@@ -115,17 +115,12 @@ test('mistakes in options fail at once', async () => {
   await assert.rejects(locks.hold('k', AbortSignal.abort(), assert.fail), /pass an object/);
 });
 
-test('scheduled refuses times that were certainly meant as seconds', () => {
+test('scheduled refuses a job whose only guard is shorter than a second', () => {
   const job = (options) => () => locks.scheduled('k', options, () => {});
-  const [daily, nightly] = [{ oncePer: 'day' }, { schedule: '0 2 * * *' }];
   assert.throws(job({ cooldown: 60 }), /invalid cooldown 60: use a number from 1000 .* times are milliseconds/);
-  const mistakes = [{ minimum: 300 }, { ...daily, cooldown: 60 }, { everyCall: true, overdue: 600 }];
-  for (const options of [...mistakes, { ...daily, overdue: 93_600 }, { ...nightly, overdue: 93_600 }]) {
-    assert.throws(job(options), /times are milliseconds/);
-  }
-  const unusual = [{ cooldown: 1000 }, { ...daily, cooldown: 0, overdue: 0 }, { ...daily, again: true, overdue: 5000 }];
-  for (const options of [...unusual, { ...nightly, overdue: 93_600_000 }, { ...daily, overdue: Infinity }]) {
-    assert.doesNotThrow(job(options));
+  assert.throws(job({ cooldown: 60, minimum: 300 }), /invalid minimum 300/);
+  for (const guard of [{ minimum: 1000 }, { oncePer: 'day' }, { everyCall: true }]) {
+    assert.doesNotThrow(job({ ...guard, cooldown: 60 }));
   }
 });
 
