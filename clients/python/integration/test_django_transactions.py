@@ -85,9 +85,14 @@ def test_it_lasts_until_the_transactions_of_all_databases_have_ended() -> None:
 def test_a_manual_transaction_ends_with_its_commit() -> None:
     transaction.set_autocommit(False)
     with atomic():
-        use()
+        token = use()
+    assert locks.holders("a")
+    with locks.hold("a", wait=0, lease=250) as lock:  # outside atomic, but in the same transaction
+        assert lock.token == token
     assert locks.holders("a")
     transaction.commit()
+    assert not locks.holders("a")
+    use()
     assert not locks.holders("a")
 
 

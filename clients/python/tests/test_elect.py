@@ -7,7 +7,7 @@ import signal
 import subprocess
 import sys
 import threading
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from typing import Any
 
@@ -25,6 +25,17 @@ unused = tl.Locks("127.0.0.1:1")  # for the fake
 @pytest.fixture(autouse=True)
 def short_pause(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_elect, "PAUSE", 0.01)
+
+
+async def shut_down(lead: Callable[[tl.Lock], Awaitable[None]]) -> None:
+    """Cancel an election at the first await of its function."""
+    caller = asyncio.current_task()
+
+    async def cancel_and_lead(lock: tl.Lock) -> None:
+        asyncio.get_running_loop().call_soon(caller.cancel)
+        await lead(lock)
+
+    await unused.elect_async("a", cancel_and_lead)
 
 
 @pytest.mark.parametrize("is_async", [False, True])
@@ -68,14 +79,42 @@ def test_a_loss_that_only_the_release_finds_leads_to_a_new_campaign(proxy: Proxy
 @pytest.mark.parametrize(("is_lost", "outcome"), [(False, "succeeded"), (True, "failed")])
 def test_a_swallowed_cancellation_still_ends_the_call(fake_locks: FakeServer, is_lost: bool, outcome: str) -> None:
     async def lead(lock: tl.Lock) -> None:
-        asyncio.current_task().cancel()
         with suppress(asyncio.CancelledError):
             await asyncio.sleep(TIMEOUT)
         if is_lost:
             fake_locks.lose("a")
 
-    pytest.raises(asyncio.CancelledError, asyncio.run, unused.elect_async("a", lead))
+    pytest.raises(asyncio.CancelledError, asyncio.run, shut_down(lead))
     assert fake_locks.outcomes("a") == [outcome]
+
+
+@pytest.mark.skipif(sys.version_info < (3, 11), reason="needs a Python that counts cancellations")
+def test_an_error_during_the_shutdown_is_no_failure(fake_locks: FakeServer) -> None:
+    async def lead(lock: tl.Lock) -> None:
+        with suppress(asyncio.CancelledError):
+            await asyncio.sleep(TIMEOUT)
+        raise ConnectionAbortedError
+
+    pytest.raises(ConnectionAbortedError, asyncio.run, shut_down(lead))
+    assert fake_locks.outcomes("a") == ["succeeded"]
+
+
+@pytest.mark.skipif(sys.version_info < (3, 11), reason="needs TaskGroup")
+def test_a_failed_task_group_is_no_shutdown(fake_locks: FakeServer) -> None:
+    async def fail() -> None:
+        raise ConnectionError
+
+    async def lead(lock: tl.Lock) -> str:
+        with suppress(Exception):
+            async with asyncio.TaskGroup() as group:
+                group.create_task(fail())
+        if not fake_locks.outcomes("a"):
+            fake_locks.lose("a")
+            await asyncio.sleep(TIMEOUT)
+        return "resigned"
+
+    assert asyncio.run(unused.elect_async("a", lead)) == "resigned"
+    assert fake_locks.outcomes("a")[1:] == ["succeeded"]
 
 
 def test_a_new_campaign_waits_for_the_thread_of_the_lost_one(fake_locks: FakeServer) -> None:

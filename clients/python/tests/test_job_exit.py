@@ -80,14 +80,34 @@ def test_neither_an_interrupted_program_nor_a_failure_waits(proxy: Proxy, key: s
         assert "before exiting" not in process.stdout.read()
 
 
-def test_an_exit_inside_a_job_keeps_the_lock_for_its_threads(proxy: Proxy, locks: tl.Locks, key: str) -> None:
-    code = "with hold: threading.Thread(target=sys.stdin.read, name='upload').start(); sys.exit(0)"
+OWN_THREAD = "with hold: threading.Thread(target=sys.stdin.read, name='upload').start(); sys.exit(0)"
+EARLIER_POOL = """
+from concurrent.futures import ThreadPoolExecutor
+pool, began = ThreadPoolExecutor(1, "upload"), threading.Event()
+pool.submit(list).result()
+with hold: pool.submit(lambda: (began.set(), sys.stdin.read())); began.wait(); sys.exit(0)
+"""
+LEADER = """
+def lead(lock):
+    threading.Thread(target=time.sleep, args=[300], name="heartbeat", daemon=True).start()
+    threading.Thread(target=sys.stdin.read, name="upload").start()
+    sys.exit(0)
+tl.Locks().elect(sys.argv[1], lead, lease=250)
+"""
+
+
+@pytest.mark.parametrize(
+    ("code", "outcome"),
+    [(OWN_THREAD, "interrupted"), (EARLIER_POOL, "interrupted"), (LEADER, "succeeded")],
+    ids=["its own thread", "an earlier pool", "a leader"],
+)
+def test_an_exit_keeps_the_lock_for_threads(proxy: Proxy, locks: tl.Locks, key: str, code: str, outcome: str) -> None:
     with program(proxy, key, code) as process:
         await_line(process, "stays held until the job's threads have ended: upload")
         assert locks.holders(key)
         process.stdin.close()
         assert process.wait(TIMEOUT) == 0
-    assert [body["outcome"] for body in proxy.sent("release")] == ["interrupted"]
+    assert [body["outcome"] for body in proxy.sent("release")] == [outcome]
 
 
 @pytest.mark.parametrize(

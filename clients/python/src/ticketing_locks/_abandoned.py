@@ -109,9 +109,7 @@ def _busy_anyio_workers() -> Iterator[tuple[threading.Thread, FrameType]]:
         return
     frames = _current_frames() if workers else {}
     for worker in workers:
-        frame = frames.get(worker.ident)
-        while frame and frame.f_code is not type(worker).run.__code__:
-            frame = frame.f_back
+        frame = _frame_of(type(worker).run, frames.get(worker.ident))
         if frame:
             yield worker, frame
 
@@ -122,6 +120,22 @@ def _is_busy(worker: Any) -> bool:
 
 def _has_moved_on(worker: threading.Thread, frame: FrameType, awaited: object) -> bool:
     return not _is_busy(worker) or frame.f_locals.get("future") is not awaited
+
+
+def busy_pool_workers() -> set[threading.Thread]:
+    """Return the threads that are running a call for a ThreadPoolExecutor."""
+    item = getattr(sys.modules.get("concurrent.futures.thread"), "_WorkItem", None)
+    if not item:
+        return set()
+    frames = _current_frames()
+    return {thread for thread in threading.enumerate() if _frame_of(item.run, frames.get(thread.ident or 0))}
+
+
+def _frame_of(function: Callable[..., object], frame: FrameType | None) -> FrameType | None:
+    """Return a function's frame in the stack that ends with `frame`."""
+    while frame and frame.f_code is not function.__code__:
+        frame = frame.f_back
+    return frame
 
 
 def _current_frames() -> dict[int, FrameType]:

@@ -151,7 +151,8 @@ class Locks:
           `asyncio.to_thread`, `run_in_executor`, `sync_to_async` or AnyIO. The lock lasts until that call returns.
         - A `with` block leaves an exclusive lock that isn't a job inside a transaction of Django. The lock lasts until
           that transaction ends or asks for another lock, but at most for one more lease.
-        - The program exits from inside a job, and threads that were started during the job are still running.
+        - The program exits from inside a job while a thread pool is busy, or threads that were started during the job
+          are still running. If the program catches that exit, the lock lasts for at most one more lease.
 
         All durations are seconds or `timedelta` objects.
 
@@ -276,7 +277,10 @@ class Locks:
         maximum: Duration | None = None,
         stoppable: bool | None = None,
     ) -> R:
-        """Like `elect`, but for asyncio. A lost lock cancels `lead`. To hand over, cancel the task and await it."""
+        """Like `elect`, but for asyncio. To hand over, cancel the calling task and await it.
+
+        `lead` runs in a task of its own, which is also cancelled if the lock is lost.
+        """
         hold = self.hold(key, note=note, lease=lease, maximum=maximum, stoppable=stoppable, warn_after=SERVICE)
         return await campaign_async(hold, lead)
 

@@ -46,7 +46,8 @@ async def campaign_async(candidate: Hold, lead: Callable[[Lock], Awaitable[R]]) 
         hold, is_passing = candidate._for_election(), False
         try:
             async with hold as lock:
-                result = await lead(lock)
+                # Before Python 3.13, a TaskGroup that fails can leave its task marked as cancelled.
+                result = await asyncio.ensure_future(lead(lock))
                 check_complete(result)
         except Exception as error:
             is_passing = _note_error(hold, error)

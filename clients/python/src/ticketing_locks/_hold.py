@@ -103,16 +103,25 @@ class Hold:
             return False
         ends = _abandoned.running_calls(tenure, ending.broken_off) if tenure.task_id else []
         event = "a cancelled call in a thread or process has returned"
-        is_exit = isinstance(error, SystemExit | KeyboardInterrupt) and not ending.succeeded
-        if is_exit and self._earlier_threads is not None:
-            threads = _exit.program_threads() - self._earlier_threads
-            if threads:
-                ends.append(_exit.end_of_threads(threads, patience=tenure.lease.length))
-                event = f"the job's threads have ended: {', '.join(sorted(thread.name for thread in threads))}"
+        is_exit = isinstance(error, SystemExit | KeyboardInterrupt)
+        threads = self._threads_of_job(ending) if is_exit else None
+        if threads:
+            ends.append(_exit.end_of_threads(threads, patience=tenure.lease.length))
+            event = f"the job's threads have ended: {', '.join(sorted(thread.name for thread in threads))}"
         if ends:
             tenure.finish_after(ends, ending)
             log.warning("lock %r stays held until %s", tenure.keys[0], event)
         return bool(ends)
+
+    def _threads_of_job(self, ending: Ending) -> set[threading.Thread]:
+        """Return the threads that may go on with a job's work while the program exits."""
+        is_complete = ending.succeeded and not self._options.is_election
+        if self._earlier_threads is None or is_complete:
+            return set()
+        threads = (_exit.program_threads() - self._earlier_threads) | _abandoned.busy_pool_workers()
+        if self._options.is_election:  # a daemon thread would turn each hand-over into an expiry
+            return {thread for thread in threads if not thread.daemon}
+        return threads
 
     def __enter__(self) -> Lock:
         tenure = self._prepare()

@@ -355,7 +355,7 @@ class Tenure:
     def ending(self, error: BaseException | None, told_to_stop: bool = False) -> Ending:
         """Return how the block ended. `told_to_stop` means that its task was cancelled."""
         if self.options.is_election and not self.lease.loss():
-            ending = self._ending_of_leader(error)
+            ending = self._ending_of_leader(error, told_to_stop)
         elif self.lease.stop_seen:
             ending = self._ending_after_stop(error)
         else:
@@ -365,10 +365,10 @@ class Tenure:
         output = output_of(error) if self.options.keep_output else ""
         return dataclasses.replace(ending, output=output, errored=is_error(error))
 
-    def _ending_of_leader(self, error: BaseException | None) -> Ending:
+    def _ending_of_leader(self, error: BaseException | None, told_to_stop: bool) -> Ending:
         """Only the function's own exception is a failure. A shutdown or a stop is a clean hand-over."""
         is_stopped = self.lease.stop_seen
-        has_failed = isinstance(error, Exception) and not (is_stopped or isinstance(error, Stopped))
+        has_failed = isinstance(error, Exception) and not (is_stopped or told_to_stop or isinstance(error, Stopped))
         broken_off = is_stopped or ending_of(error).broken_off
         return Ending("failed" if has_failed else "succeeded", broken_off=broken_off, stopped=is_stopped)
 
@@ -498,7 +498,7 @@ class Tenure:
             return RELEASE_WAIT
         timeout = REPORT_WAIT if self.options.periodic else RELEASE_WAIT
         may_skip_exit = self.options.for_scheduler and is_main_thread()  # RQ ends each job's process with os._exit
-        return max(timeout, self.lease.left()) if may_skip_exit else timeout
+        return max(timeout, self.lease.left(self.keys[0])) if may_skip_exit else timeout
 
     def check_result(self, error: Exception | None = None) -> None:
         """Raise LockLost, Unconfirmed or Stopped after the release. `error` is the block's own exception."""
