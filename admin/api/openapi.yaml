@@ -3354,8 +3354,12 @@ components:
                 required: [key]
                 properties:
                   key: {type: string}
-                  succeeded_at: {type: string, format: date-time}
-                  paused_until: {type: string, format: date-time}
+                  succeeded_at:
+                    type: string
+                    format: date-time
+                  paused_until:
+                    type: string
+                    format: date-time
         node: {type: string}
         correctable:
           type: boolean

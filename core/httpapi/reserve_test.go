@@ -3,6 +3,7 @@ package httpapi
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -29,6 +30,7 @@ func TestASuccessInTimeCountsAfterTheLease(t *testing.T) {
 	anywhere(t, func(t *testing.T, n *testNode) {
 		n.claim(1, `"job": true, "lease": "1s"`).want(200)
 		time.Sleep(2 * time.Second)
+		synctest.Wait()
 		const body = `{"key": "k", "token": "1", "name": "web-1", "outcome": "succeeded"}`
 		n.post("release", body, "Ticketing-Idle-Ms", "1500").want(410)
 		n.post("release", body, "Ticketing-In-Time", "true").want(410)
