@@ -47,7 +47,8 @@ type Observation struct {
 //		}
 //	}
 //
-// It never yields an older state after a newer one. A slow loop skips to the newest state.
+// It never yields an older state after a newer one. A slow loop skips to the newest state. It can take 5 seconds to
+// notice that a holder has reserved its lock, or has extended the reservation.
 //
 // If the connection or the cluster's leader is lost, or no server confirms the state for 7 seconds, Observe yields
 // ErrCutOff once. It keeps trying, and then yields the current state, even if that hasn't changed. Any other error ends
@@ -56,38 +57,26 @@ type Observation struct {
 // An observation can be outdated by the time it arrives, so it never replaces holding the lock.
 func (b *Broker) Observe(ctx context.Context, key string) iter.Seq2[Observation, error] {
 	return func(yield func(Observation, error) bool) {
-		for x, err := range b.observe(ctx, key) {
-			var seen Observation
-			if err == nil {
-				seen = observationOf(x)
-			}
-			if !yield(seen, err) {
-				return
-			}
-		}
-	}
-}
-
-// observe is Observe with the server's answers, which are nil after an error.
-func (b *Broker) observe(ctx context.Context, key string) iter.Seq2[*wire.Fields, error] {
-	return func(yield func(*wire.Fields, error) bool) {
 		var version uint64 // of the caller's state; 0 if it has none
-		var wait time.Duration
+		var wait, reserved time.Duration
 		cutOff, pause := false, holdRetryFirst
 		for {
 			x, err := b.observeOnce(ctx, key, observeRequest{version: version, wait: wait})
 			switch {
 			case err == nil:
-				if x.Version != version && !yield(x, nil) {
+				isNews := x.Version != version || x.Reserve > reserved // an extension doesn't change the version
+				if isNews && !yield(observationOf(x), nil) {
 					return
 				}
-				version, wait, cutOff, pause = x.Version, observeWait, false, holdRetryFirst
+				version, reserved = x.Version, x.Reserve
+				wait, cutOff, pause = observeWait, false, holdRetryFirst
 				continue
 			case !worthRetrying(err):
-				yield(nil, err)
+				yield(Observation{}, err)
 				return
 			case !cutOff && !errors.Is(err, errCrowded): // a crowded server still answers without a wait
-				if version, cutOff = 0, true; !yield(nil, fmt.Errorf("%w: %w", ErrCutOff, err)) {
+				version, cutOff = 0, true
+				if !yield(Observation{}, fmt.Errorf("%w: %w", ErrCutOff, err)) {
 					return
 				}
 			}

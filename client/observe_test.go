@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"slices"
 	"testing"
 	"time"
 
@@ -80,6 +81,33 @@ func TestObserveEndsWithAFinalError(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.node(testAddr).auto = rejectToken
 		l.observeAll(l.broker(), "k").wantError("authentication refused")
+	})
+}
+
+func TestObserverSeesAReservationBeginAndGrow(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.openExtended()
+		ctx, cancel := context.WithCancel(l.Context())
+		defer cancel()
+		seen := make(chan []time.Duration)
+		go func() {
+			var list []time.Duration
+			for o := range b.Observe(ctx, "k") {
+				for _, h := range o.Holders {
+					list = append(list, h.ReservedFor)
+				}
+			}
+			seen <- list
+		}()
+		held := wire.Options{Version: 7, Count: 1, Holders: wire.EncodeHolders([]wire.Holder{{Token: 1, Slots: 1}})}
+		for _, left := range []time.Duration{0, 0, time.Hour, 59 * time.Minute, 2 * time.Hour, time.Hour} {
+			p.send(extended(answer(wire.OpObserve, p.next()), wire.Fields{Options: held, Reserve: left}))
+		}
+		p.next()
+		cancel()
+		if got := <-seen; !slices.Equal(got, []time.Duration{0, time.Hour, 2 * time.Hour}) {
+			l.Fatalf("got %v", got)
+		}
 	})
 }
 

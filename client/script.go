@@ -2,10 +2,8 @@ package client
 
 import (
 	"context"
-	"iter"
 	"time"
 
-	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
@@ -71,9 +69,4 @@ func (s script) Reserve(ctx context.Context, key string, token uint64, d time.Du
 		return 0, clienthook.TransientError{Err: err}
 	}
 	return reserved, err
-}
-
-// Observe implements clienthook.Script.
-func (s script) Observe(ctx context.Context, key string) iter.Seq2[*wire.Fields, error] {
-	return s.b.observe(ctx, key)
 }

@@ -3,10 +3,7 @@ package clienthook
 import (
 	"context"
 	"fmt"
-	"iter"
 	"time"
-
-	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // Script has the requests of the commands for scripts, whose locks outlive the process that has acquired them.
@@ -18,8 +15,6 @@ type Script interface {
 	// Reserve is like Renew, but makes the lock a reservation that lasts for at least d. It is safe to repeat, and its
 	// error can be a TransientError.
 	Reserve(ctx context.Context, key string, token uint64, d time.Duration) (reserved time.Duration, err error)
-	// Observe is Broker.Observe with all fields of the server's answers. They are nil after an error.
-	Observe(ctx context.Context, key string) iter.Seq2[*wire.Fields, error]
 }
 
 // ScriptOf returns the Script of a broker.

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
-	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 const (
@@ -42,12 +40,10 @@ func (a *acquisition) holdersText(ctx context.Context, queued bool) (text string
 	}
 	ctx, cancel := context.WithTimeout(ctx, holderTime)
 	defer cancel()
-	request := wire.Request{Op: wire.OpObserve, Key: a.key, Ext: new(wire.Fields)}
-	seen, err := clienthook.Query(ctx, a.broker, request)
-	if err != nil || seen.Count == 0 {
-		return "", false
+	for seen, err := range a.broker.Observe(ctx, a.key) {
+		return observationOf(a.key, seen, err).text(), seen.Count > 0
 	}
-	return observationOf(a.key, seen, nil).text(), true
+	return "", false
 }
 
 func isSameFile(a, b io.Writer) bool {

@@ -17,10 +17,8 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
-	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/internal/base/duration"
-	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 func newHolder(p *cli.Program) *cobra.Command {
@@ -42,7 +40,7 @@ func newHolder(p *cli.Program) *cobra.Command {
 			defer broker.Close()
 			ctx, stop := signals.Interruptible(cmd.Context())
 			defer stop()
-			for seen, err := range clienthook.ScriptOf(broker).Observe(ctx, args[0]) {
+			for seen, err := range broker.Observe(ctx, args[0]) {
 				if watch && ctx.Err() != nil {
 					break
 				}
@@ -87,7 +85,7 @@ type observedJSON struct {
 	Token  string `json:"token"`
 	Name   string `json:"name"`
 	Note   string `json:"note"`
-	Slots  uint32 `json:"slots,omitempty"`
+	Slots  int    `json:"slots,omitempty"`
 	Shared bool   `json:"shared,omitempty"`
 
 	ReservedFor cli.Seconds `json:"reserved_for,omitempty"`
@@ -103,19 +101,16 @@ func causeOfCutOff(err error) error {
 	return wrapped[len(wrapped)-1]
 }
 
-func observationOf(key string, seen *wire.Fields, cutOff error) observationJSON {
+func observationOf(key string, seen client.Observation, cutOff error) observationJSON {
 	if cutOff != nil {
 		return observationJSON{Key: key, Error: causeOfCutOff(cutOff).Error()}
 	}
-	o := observationJSON{Key: key, Known: true, Count: new(int(seen.Count)), Holders: []observedJSON{}}
-	for _, h := range seen.Holders.List() {
-		holder := observedJSON{Token: strconv.FormatUint(h.Token, 10), Name: h.Name, Note: h.Note}
-		holder.ReservedFor = cli.Seconds(seen.Reserve) // a reservation has only one holder
-		holder.Shared = h.Slots == wire.Unlimited
-		if !holder.Shared {
-			holder.Slots = h.Slots
-		}
-		o.Holders = append(o.Holders, holder)
+	o := observationJSON{Key: key, Known: true, Count: &seen.Count, Holders: []observedJSON{}}
+	for _, h := range seen.Holders {
+		o.Holders = append(o.Holders, observedJSON{
+			Token: strconv.FormatUint(h.Token, 10), Name: h.Name, Note: h.Note,
+			Slots: h.Slots, Shared: h.Slots == 0, ReservedFor: cli.Seconds(h.ReservedFor),
+		})
 	}
 	return o
 }

@@ -13,21 +13,21 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 func TestHolderEscapesNamesAndNotes(t *testing.T) {
-	seen := func(count uint64, reserve time.Duration, holders ...wire.Holder) observationJSON {
-		x := &wire.Fields{Reserve: reserve, Options: wire.Options{Count: count, Holders: wire.EncodeHolders(holders)}}
-		return observationOf("k", x, nil)
+	seen := func(count int, holders ...client.Holder) observationJSON {
+		return observationOf("k", client.Observation{Count: count, Holders: holders}, nil)
 	}
 	var b strings.Builder
 	for _, o := range []observationJSON{
-		seen(0, 0),
-		observationOf("k", nil, errors.New("not connected")),
-		seen(1, 0, wire.Holder{Token: 7, Name: "web\r", Note: "\x1b[2J\u009b\u202e\nnobody", Slots: 1}),
-		seen(70, 0, wire.Holder{Token: 7, Name: "a", Slots: wire.Unlimited}, wire.Holder{Token: 8, Name: "b", Slots: 99}),
-		seen(1, 90*time.Minute, wire.Holder{Token: 7, Name: "ci", Note: "https://ci.example/42", Slots: 1}),
+		seen(0),
+		observationOf("k", client.Observation{}, errors.New("not connected")),
+		seen(1, client.Holder{Token: 7, Name: "web\r", Note: "\x1b[2J\u009b\u202e\nnobody", Slots: 1}),
+		seen(70, client.Holder{Token: 7, Name: "a"}, client.Holder{Token: 8, Name: "b", Slots: 99}),
+		seen(1, client.Holder{
+			Token: 7, Name: "ci", Note: "https://ci.example/42", Slots: 1, ReservedFor: 90 * time.Minute,
+		}),
 	} {
 		if err := errors.Join(printObservation(&b, o, false), printObservation(&b, o, true)); err != nil {
 			t.Fatal(err)
