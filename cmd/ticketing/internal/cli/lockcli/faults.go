@@ -36,9 +36,8 @@ func RenewFault(ctx context.Context, err error) *cli.Fault {
 	switch o.Err {
 	case client.ErrNotCurrent:
 		a = cli.Advice{Means: "The lock is lost: it was released, or its lease has expired. Another holder may have it now.", Todo: "Stop the work that the lock protects."}
-		if errors.Is(err, client.ErrGracePeriod) {
-			a.Means = OutcomeOf(client.ErrGracePeriod).Acquire.Means
-		}
+	case client.ErrGracePeriod:
+		a = cli.Advice{Means: endedByGracePeriod, Todo: "Stop the work that the lock protects."}
 	case client.ErrBusy:
 		a.Means = "The lock was not renewed. During a grace period, the server can't confirm a reservation."
 		a.Todo = `Try again later. "ticketing status" on the server shows when the grace period ends.`

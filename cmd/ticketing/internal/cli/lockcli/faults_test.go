@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 )
 
@@ -26,9 +27,12 @@ func TestAClockErrorIsNotBlamedOnThisMachine(t *testing.T) {
 	}
 }
 
-func TestARenewalThatAGracePeriodEndsSaysSo(t *testing.T) {
-	f := RenewFault(t.Context(), fmt.Errorf("renew: %w: %w", client.ErrNotCurrent, client.ErrGracePeriod))
-	if f.Exit != exitcode.NotCurrent || !strings.Contains(f.Means, "grace period") {
-		t.Errorf("got %d and %+v", f.Exit, f.Advice)
+func TestALockThatAGracePeriodEndsSaysSo(t *testing.T) {
+	err := fmt.Errorf("%w: %w", client.ErrNotCurrent, client.ErrGracePeriod)
+	ctx := t.Context()
+	for _, f := range []*cli.Fault{AcquireFault(ctx, err), RenewFault(ctx, err), ReleaseFault(ctx, err)} {
+		if f.Exit != exitcode.NotCurrent || !strings.Contains(f.Means, "grace period") {
+			t.Errorf("got %d and %+v", f.Exit, f.Advice)
+		}
 	}
 }

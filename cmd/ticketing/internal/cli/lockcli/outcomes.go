@@ -107,18 +107,15 @@ var outcomes = []Outcome{
 	{client.ErrDataLost, "data_lost", exitcode.NotCurrent, exitcode.RunLost,
 		cli.Advice{Means: "The lock is lost, because the server has lost its data. Another holder may have it now.", Todo: DataLostTodo},
 		unknownToken("If it is right, check the work that was done under this lock.")},
+	{client.ErrGracePeriod, "grace_period", exitcode.NotCurrent, exitcode.RunLost,
+		cli.Advice{Means: endedByGracePeriod, Todo: "Acquire it again when the grace period is over."},
+		cli.Advice{Means: endedByGracePeriod, Todo: "Check the work that was done under this lock."}},
 	{client.ErrLost, "lost", exitcode.NotCurrent, exitcode.RunLost,
 		cli.Advice{Means: "The lock was lost. Another holder may have it now.", Todo: "Acquire it again, and check the work that was done."},
 		cli.Advice{}},
 	{client.ErrNotCurrent, "not_current", exitcode.NotCurrent, exitcode.RunLost,
 		cli.Advice{Means: "The lock is no longer held.", Todo: "Acquire it again."},
 		cli.Advice{Means: "The lock was already released, or its lease has expired. Another holder may have it now.", Todo: "There is nothing to release. Check the work that was done under this lock."}},
-	{client.ErrGracePeriod, "grace_period", exitcode.NotCurrent, exitcode.RunLost,
-		cli.Advice{
-			Means: "The lock is lost, because the server has begun a grace period after a crash.",
-			Todo:  "Acquire it again when the grace period is over.",
-		},
-		cli.Advice{}},
 	{client.ErrInsufficientLease, "insufficient_lease", exitcode.Error, exitcode.RunError,
 		cli.Advice{Means: "Too little of the lease was left when the lock was granted, so it was released again.", Todo: "Use a longer --lease: after a wait, up to 1s of it may already have passed."},
 		cli.Advice{}},
@@ -147,6 +144,8 @@ var outcomes = []Outcome{
 		cli.Advice{Means: "Nothing was acquired.", Todo: "Try again."},
 		cli.Advice{Means: "Nothing was released.", Todo: "Try again."}},
 }
+
+const endedByGracePeriod = "The lock is lost, because the server has begun a grace period after a crash."
 
 // unreachableTodo is the advice if no server is reachable. adviseOnSource replaces it if no address was given.
 const (
