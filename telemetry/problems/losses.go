@@ -10,7 +10,7 @@ import (
 // This file finds the locks that ended before their work, and says why.
 
 // LossReason is what a holder's own requests show about a lock that it has lost. The values are stored, and all but
-// CameLate are the names of wire.Loss.
+// the last two are the names of wire.Loss.
 type LossReason string
 
 // The reasons. "" means that the holder gave none, or was never heard from again.
@@ -20,6 +20,9 @@ const (
 	StoodStill     LossReason = "stalled"
 	WasRefused     LossReason = "refused"
 	CameLate       LossReason = "late" // it renewed or released the lock after the expiry, without giving a reason
+
+	// EndedInTime means that only the release was late. The expiry can have caused waits, but no lock was lost.
+	EndedInTime LossReason = "in_time"
 )
 
 // Loss is why a lock was lost, and for how long that cause had lasted. Each can be empty.
@@ -52,6 +55,9 @@ func (j *judgment) lostHolds(holds []*Hold) (harms []*Harm) {
 			continue
 		}
 		for _, h := range lost {
+			if h.Loss.Why == EndedInTime {
+				continue
+			}
 			harm := &Harm{Call: h.Call, Symptom: Lost, Known: new(h.lossCause())}
 			harm.From = h.lastHeard()
 			harms = append(harms, harm)

@@ -29,6 +29,8 @@ func (c *Cause) lossText() string {
 		text = who + " lost its lock, because its process stood still" + c.lastedText(" for ")
 	case c.Why == WasRefused:
 		text = who + " lost its lock, because the server refused its client token"
+	case c.Why == EndedInTime:
+		text = who + " finished its work in time, but its release arrived only after the lock had expired"
 	case c.Kind == GaveUp:
 		text = who + " gave up its lock, because it couldn't renew it or had reached its maximum hold time"
 	case c.isReservation():
@@ -194,6 +196,7 @@ var adviceByLoss = map[LossReason]string{
 	WasRefused: "Give the holder a valid client token. Replace a token on all clients before you revoke it.",
 	CameLate: "Check whether the holder was paused, or doesn't renew its lock. If it doesn't, its lease must " +
 		"outlast its work.",
+	EndedInTime: "Check the network between the holder and the servers.",
 }
 
 // endingAdvice returns the advice that the record of a lost lock or a failed run allows, or "".

@@ -114,6 +114,9 @@ func (e *Evidence) addLateRequests(in *problems.Input, unread units.Span) {
 		h.Loss = cmp.Or(lossOf(r.Loss()), h.Loss, problems.Loss{Why: problems.CameLate})
 		if workEnded := r.To.Millis() - units.Millis(r.Waited); r.Waited > 0 && workEnded < h.To {
 			in.Cleared[overlapOf(r.Token)] = true
+			if h.Loss.Why == problems.CameLate && !r.Has(journal.GaveUp) {
+				h.Loss.Why = problems.EndedInTime
+			}
 		}
 	}
 }

@@ -83,6 +83,32 @@ func TestOnlyWorkThatHadEndedInTimeRefutesAnOverlap(t *testing.T) {
 	}
 }
 
+func TestWorkThatHadEndedInTimeHasLostNoLock(t *testing.T) {
+	for name, c := range map[string]struct {
+		release events.Details
+		want    int
+	}{
+		"in time":        {events.Details{Idle: 30_500}, 0},
+		"a late success": {events.Details{Idle: 30_500, Outcome: "succeeded"}, 0},
+		"too late":       {events.Details{Idle: 29_000}, 1},
+		"given up":       {events.Details{Idle: 30_500, GaveUp: true}, 1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLosses()
+			l.expire(1)
+			if got := l.judged(problems.Lost); len(got) != 1 {
+				t.Fatalf("%s: got %+v before the release", name, got)
+			}
+			l.after(0, events.Event{Kind: events.NotCurrent, Token: 1, Text: "release", Details: &c.release})
+			for range 3 { // the later judgments no longer read the release
+				if got := l.judged(problems.Lost); len(got) != c.want {
+					t.Errorf("%s: got %+v", name, got)
+				}
+			}
+		})
+	}
+}
+
 func TestAListingHasOnlyTheProblemsOfItsRange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, began := newLosses(), units.UnixMillis(time.Now())
