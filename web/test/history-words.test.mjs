@@ -42,6 +42,15 @@ test('the end of a poll is not called interrupted, but a stopped run is', () => 
   assert.match(sentence({ kind: 'released', outcome: 'interrupted' }), /was interrupted/);
 });
 
+test('a result that has replaced the loss of a run is no stale token', () => {
+  const release = { kind: 'not_current', text: 'release' };
+  const success = { ...release, outcome: 'succeeded' };
+  assert.deepEqual(headingOf(wait(release)), ['Stale token', 'warn']);
+  assert.deepEqual(headingOf(wait(success)), ['Late result', 'ok']);
+  assert.equal(sentence(success), 'checkout succeeded, and its result arrived after the lock had expired');
+  assert.deepEqual(headingOf(wait({ ...release, outcome: 'timed_out' })), ['Late result', 'bad']);
+});
+
 test('a lock that was given up is lost, although its release succeeded', () => {
   const lost = { kind: 'released', gave_up: true, held_for_ms: 12000 };
   assert.deepEqual(headingOf(wait(lost)), ['Lock lost', 'bad']);

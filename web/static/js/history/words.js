@@ -93,7 +93,13 @@ const deeds = {
 
 /** Whether a holder reported something else than a success. @param {Api.PastEvent} event */
 function isFailure(event) {
-  return ['released', 'watched'].includes(event.kind) && Boolean(event.outcome) && resultOf(event).tone === 'bad';
+  const isEnd = ['released', 'watched', 'not_current'].includes(event.kind);
+  return isEnd && Boolean(event.outcome) && resultOf(event).tone === 'bad';
+}
+
+/** Whether the result in a late release has replaced the loss of a run. @param {Api.PastEvent} event */
+function isLateResult(event) {
+  return event.kind === 'not_current' && Boolean(event.outcome);
 }
 
 /**
@@ -108,6 +114,7 @@ export function wasReleasedByOther({ client, address, released_by: by }) {
 /** Returns the short name of an entry and its colour. @param {Entry} entry @returns {[string, Tone]} */
 export function headingOf({ event }) {
   if (event.late?.overlap && event.kind !== 'not_current') return ['Possible overlap', 'bad'];
+  if (isLateResult(event)) return ['Late result', isFailure(event) ? 'bad' : 'ok'];
   if (event.late && event.kind === 'not_current') return [`Late ${event.text}`, 'warn'];
   if (event.standby) return ['Standby', ''];
   if (isPlainQueue(event)) return ['Queue', ''];
@@ -258,6 +265,13 @@ function describeWatched(event) {
   return [`${who} ${result} after ${ran}`, 'It ran with --watch-only, so it held no lock.'];
 }
 
+/** @param {Api.PastEvent} event @returns {[string, string]} */
+function describeLateResult(event) {
+  const result = isFailure(event) ? ending(event) : 'succeeded';
+  const detail = event.late ? '' : 'The work had ended in time, so the run no longer counts as lost.';
+  return [`${nameOf(event)} ${result}, and its result arrived after the lock had expired`, detail];
+}
+
 /**
  * Returns the sentence of an entry, and a detail that may be empty. Both are escaped.
  * @param {Entry} entry
@@ -300,6 +314,7 @@ export function describe(entry) {
     case 'forced':
       return [`An admin force-released the lock of ${who} after ${held}`, ''];
     case 'not_current':
+      if (isLateResult(event)) return describeLateResult(event);
       return [
         `${event.client || event.address ? who : 'An admin'} sent a ${text} for a grant that had ended`,
         text === 'release' && !event.late && !entry.seq ? 'It may have repeated a release whose answer was lost.' : '',
