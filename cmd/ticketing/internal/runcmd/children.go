@@ -97,7 +97,8 @@ func (r *runner) reportChildren(end supervisor.End) {
 		switch {
 		case end.ChildrenStopped:
 		case os.Getpid() == 1:
-			a.Todo = `Even daemons end with the container. To let them finish, end the script with "wait".`
+			a.Todo = "Even daemons end with the container. " +
+				"Make the script wait for its work, and end agents such as ssh-agent."
 		case r.flags.WaitChildren:
 		case r.flags.KillAfterGiven && end.GoodExit:
 			a.Todo = "To let them finish, remove --kill-after, or add --wait-children. Start a daemon with setsid."

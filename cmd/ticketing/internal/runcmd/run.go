@@ -228,7 +228,7 @@ func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
 	r.end = end
 	stopReaping := supervisor.ReapOrphans()
 	defer stopReaping()
-	defer r.reportChildren(end)
+	defer func() { r.reportChildren(r.end) }() // as finish has judged it
 	defer r.reportLostOutput(end)
 	return r.finish(lock, end, err)
 }

@@ -10,7 +10,8 @@ import (
 var (
 	// containerTools are the programs whose subcommand exec leaves its work running when they are stopped.
 	containerTools = []string{"docker", "docker-compose", "podman", "podman-compose", "kubectl"}
-	// attachedSubcommands are those of their subcommands that pass on SIGTERM, which they can't do with SIGKILL.
+	// attachedSubcommands are those of their subcommands that wait for a container. Except in kubectl, they pass on
+	// SIGTERM, which they can't do with SIGKILL.
 	attachedSubcommands = []string{"run", "start", "up"}
 )
 
@@ -40,7 +41,8 @@ func (c remoteCheck) isRemote(words []string, depth int) bool {
 		return startsWork(args)
 	case slices.Contains(containerTools, name):
 		isAttached := func(sub string) bool { return hasSubcommand(name, args, sub) }
-		return hasSubcommand(name, args, "exec") || c.killed && slices.ContainsFunc(attachedSubcommands, isAttached)
+		losesSignal := c.killed || name == "kubectl"
+		return hasSubcommand(name, args, "exec") || losesSignal && slices.ContainsFunc(attachedSubcommands, isAttached)
 	case name == "ticketing" && slices.Contains(args, "--"): // a nested run
 		return c.isRemote(args[slices.Index(args, "--")+1:], depth+1)
 	}

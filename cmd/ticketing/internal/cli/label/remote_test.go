@@ -32,6 +32,7 @@ func TestWhichCommandsWorkElsewhere(t *testing.T) {
 		`docker compose -f a.yml exec -T db backup`:                    true,
 		`podman exec db backup`:                                        true,
 		`kubectl -n prod --as admin exec db -- backup`:                 true,
+		`kubectl -n prod run backup -i --rm --image=db`:                true,
 		`docker run --rm image exec`:                                   false,
 		`docker run image ssh db`:                                      false,
 		`kubectl apply -f exec`:                                        false,
