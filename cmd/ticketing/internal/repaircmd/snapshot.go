@@ -166,7 +166,7 @@ func discardedText(d *apitypes.Discarded) string {
 		return ""
 	}
 	var text strings.Builder
-	text.WriteString("The backup lacks the following. To keep such a job from running, use \"ticketing jobs pause\" now.\n")
+	text.WriteString("The backup lacks the following, so pause or disable the jobs that must not run:\n")
 	for _, j := range d.Jobs {
 		key := cli.Printable(j.Key)
 		if !j.PausedUntil.IsZero() {
