@@ -28,8 +28,8 @@ func replacedJobs(name string) ([]*lock.Job, error) {
 	return table.Jobs(), nil
 }
 
-// discarded lists the successes and pauses of the replaced records that the restored ones lack. restored may return nil.
-// Pauses come first, because an admin has to repeat those before the grace period ends.
+// discarded lists the successes and pauses of the replaced records that the restored ones lack. Pauses come first,
+// because an admin has to repeat those before the grace period ends. restored may return nil.
 func discarded(replaced []*lock.Job, restored func(key string) *lock.Job, now time.Time) *apitypes.Discarded {
 	var paused, succeeded []apitypes.DiscardedJob
 	slices.SortFunc(replaced, func(a, b *lock.Job) int { return cmp.Compare(a.Key, b.Key) })

@@ -91,9 +91,12 @@ func TestSilenceAloneClosesNoConnection(t *testing.T) {
 		"no waiters": func(c *client) { c.askWithClaim("k", 1, 1, wire.OpAcquire) },
 		"short lease": func(c *client) {
 			x := wire.Fields{Lease: time.Second, Claim: wire.Claim{1}, Attempt: 1}
-			c.send(string(wire.Request{Op: wire.OpAcquire, Owner: 1, Key: "k", Ext: &x}.Append(nil)) + acquire("k", 60, 5, 2))
+			c.send(string(wire.Request{Op: wire.OpAcquire, Owner: 1, Key: "k", Ext: &x}.Append(nil)))
+			c.send(acquire("k", 60, 5, 2))
 		},
-		"basic frames": func(c *client) { c.send(acquire("k", 0, 5, 1) + acquire("k", 60, 5, 2) + acquire("k", 60, 5, 3)) },
+		"basic frames": func(c *client) {
+			c.send(acquire("k", 0, 5, 1) + acquire("k", 60, 5, 2) + acquire("k", 60, 5, 3))
+		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newTestServer(t, Config{})

@@ -71,7 +71,7 @@ func TestEachPeriodHasASuccessOrAReason(t *testing.T) {
 		{daily(on(1, 0), on(2, lock.Missed)), 2, Slow, "running waiting", "still running for 34h"},
 		{daily(on(1, 0), on(2, lock.Missed)), 3, Missed, "running missed", "still running for 2d10h, with no earlier success to compare it with; missed: the lock"},
 		{daily(on(1, lock.Missed), on(2, lock.CutShort)), 2, CutShort, "missed cut_short", "succeeded, but"},
-		{daily(on(1, lock.Lost), on(2, lock.Finished)), 2, Failing, "lost finished", "lost: its lease"},
+		{daily(on(1, lock.Lost), on(2, lock.Finished)), 2, Failing, "lost finished", "lost: it reported no"},
 		{watched(daily(on(1, lock.Finished))), 1, Finished, "finished", ""},
 		{watched(daily(on(2, lock.Finished))), 2, Finished, "finished", "result unknown"},
 		{watched(daily(on(1, ok), on(2, lock.Finished))), 2, Overdue, "succeeded finished", "no success for more than 26h; result unknown"},
