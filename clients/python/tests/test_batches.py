@@ -427,6 +427,7 @@ def test_the_grants_of_a_batch_are_renewed_while_the_event_loop_is_blocked(
 
 def test_the_work_for_a_list_of_keys_grows_linearly(locks, key, monkeypatch):
     looks, count = [], 600
+    monkeypatch.setattr(_driver, "MAX_UNATTENDED", 0.01)  # the renewals begin while further results arrive
     next_look = _claim.Claim._next_look
     monkeypatch.setattr(_claim.Claim, "_next_look", lambda claim: looks.append(claim) or next_look(claim))
     with locks.hold([f"{key}/{index}" for index in range(count)], lease=250) as lock:
