@@ -147,6 +147,8 @@ func wantLine(t *testing.T, line, want string) {
 }
 
 func (w *world) results() []arrival {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(w.arrivals), func(a arrival) bool { return a.Outcome == 0 })
 }
 

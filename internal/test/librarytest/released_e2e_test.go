@@ -31,11 +31,10 @@ func TestReleasedCases(t *testing.T) {
 	playCases(t, releasedPlaylists(t, untimed))
 }
 
-// TestTimingReleasedCases does the same with the timing cases.
+// TestTimingReleasedCases does the same with the timing cases. It isn't parallel, because its drivers and those of
+// TestTimingCases together keep the processors busy.
 func TestTimingReleasedCases(t *testing.T) {
-	lists := releasedPlaylists(t, timed)
-	buildAndRunInParallel(t, lists)
-	playCases(t, lists)
+	playCases(t, releasedPlaylists(t, timed))
 }
 
 func releasedPlaylists(t *testing.T, keep filter) (lists []*playlist) {
