@@ -66,6 +66,10 @@ func TestOnlyACurrentExclusiveLockOutsideAJobCanBeReserved(t *testing.T) {
 	wantStatus(t, machineAt(t, Level), Refused, hourly("a", 1), reserveOf("a", 1, time.Hour))
 	wantStatus(t, machineAt(t, Level), NotCurrent, grantOfKey("a"), reserveOf("a", 2, time.Hour))
 	wantStatus(t, machineAt(t, Level), Renewed, grantOfKey("a"), reserveOf("a", 1, time.Hour))
+
+	betweenRuns := machineAt(t, Level)
+	statuses(betweenRuns, hourly("a", 1), Command{Kind: KindRelease, Key: "a", Token: 1})
+	wantStatus(t, betweenRuns, Renewed, grantOfKey("a"), reserveOf("a", 2, time.Hour))
 }
 
 func TestAReleasedReservationKeepsItsMinimum(t *testing.T) {

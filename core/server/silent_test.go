@@ -94,6 +94,13 @@ func TestSilenceAloneClosesNoConnection(t *testing.T) {
 			c.send(string(wire.Request{Op: wire.OpAcquire, Owner: 1, Key: "k", Ext: &x}.Append(nil)))
 			c.send(acquire("k", 60, 5, 2))
 		},
+		"reservation": func(c *client) {
+			token := c.askWithClaim("k", 1, 1, wire.OpAcquire).Token
+			x := wire.Fields{Reserve: silentLease + time.Second}
+			c.send(string(wire.Request{Op: wire.OpRenew, Owner: 2, Key: "k", Token: token, Ext: &x}.Append(nil)))
+			c.expectExtended(wire.OpRenew, 2, "")
+			c.send(claimFrame("k", 3, 1))
+		},
 		"basic frames": func(c *client) {
 			c.send(acquire("k", 0, 5, 1) + acquire("k", 60, 5, 2) + acquire("k", 60, 5, 3))
 		},

@@ -63,6 +63,9 @@ func TestAnswersHaveTheNoteAndTheEndOfAReservation(t *testing.T) {
 		if k := c.w.s.Key("k"); len(answers) != 3 || !k.Reserved || k.Left != left {
 			t.Errorf("got %v and %+v", answers, k)
 		}
+		if noFields.Reserve != 0 {
+			t.Error("the answers about other locks have the reservation's end too")
+		}
 	})
 }
 
