@@ -108,7 +108,7 @@ const reservationsStay = (released, reserved) =>
 /**
  * The dialog of a release. If it is closed early, the release goes on, and a notice gives the result.
  * @param {Omit<import('./dialog.js').Action<number>, 'send'> & {step: Step, atOnce?: boolean, onClose: () => void,
- *   onDone: () => void}} props atOnce: there is no holder to wait for
+ *   onDone: () => void}} props With atOnce, the release doesn't wait for a holder.
  */
 function ReleaseDialog({ step, atOnce = false, onClose, ...action }) {
   const [now, setNow] = useState(atOnce);

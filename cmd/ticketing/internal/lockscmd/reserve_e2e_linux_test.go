@@ -101,7 +101,7 @@ func TestAPipelineKeepsItsLockBetweenItsSteps(t *testing.T) {
 		`"lease":7200,"remaining":7.*"reserved":true`)
 }
 
-func TestALockLastsAsLongAsTheScriptSaysWhoeverCallsAcquire(t *testing.T) {
+func TestTheDurationOfALockDoesNotDependOnTheCallerOfAcquire(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	r := step(t, s.Env(), `"$0" acquire k`)

@@ -45,8 +45,9 @@ func (w *watch) isFailure(exit int) bool {
 	return exit != 0 && !wasKilled && !slices.Contains(w.successCodes, exit)
 }
 
-// failedByItself reports whether a zombie is no daemon, and hasn't just followed the command. A helper that the script
-// has killed may have handled that signal, and the reader in >(grep x) ends with its input.
+// failedByItself reports whether the exit code of a zombie shows a real failure. Daemons don't count. Neither do some
+// processes that end right after the command: the script may have killed one that handles SIGTERM, and the reader in
+// >(grep x) ends with its input.
 func (w *watch) failedByItself(pid int) bool {
 	session, _ := unix.Getsid(pid)
 	ownSession, _ := unix.Getsid(0)
