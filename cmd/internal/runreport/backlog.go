@@ -17,6 +17,9 @@ const (
 	resumeTime = 500 * time.Millisecond
 )
 
+// nextRun says what happens to a stored result that has no sender.
+const nextRun = "a later run delivers it if that directory is kept"
+
 // backlog is the last look of a run at the store.
 type backlog struct {
 	machine *Machine
@@ -128,7 +131,6 @@ func (b *backlog) describeWaiting(startErr error) string {
 	age := b.now.since(oldest.ended)
 	text := fmt.Sprintf("the result of %q is not delivered yet, after %s (%d waiting in %s)",
 		oldest.key, age.Round(time.Second), len(waiting), b.store.dir())
-	const nextRun = "a later run delivers it if that directory is kept"
 	switch {
 	case startErr != nil:
 		return joinLines(text, fmt.Sprintf("cannot start its sender: %v", startErr), nextRun, last.Text)

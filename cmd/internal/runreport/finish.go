@@ -1,6 +1,7 @@
 package runreport
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"runtime"
@@ -66,6 +67,9 @@ func (r *Reporter) Finish(outcome client.ReleaseOptions) string {
 	switch {
 	case p.delivered:
 		return p.warning
+	case p.stored:
+		text := fmt.Sprintf("the result of %q is not delivered yet, and waits in %s", r.run.Key, p.store.dir())
+		return joinLines(text, cmp.Or(r.machine.SenderRisk, "its sender may not have started"), nextRun)
 	case p.store != nil:
 		return fmt.Sprintf("the result of %q may not be recorded, but the command was not affected: %s did not respond in time",
 			r.run.Key, p.store.dir())
@@ -121,6 +125,7 @@ func (r *Reporter) settle(began time.Time, say func(string) bool) {
 	mayArriveLater := !p.delivered && !isFinal(p.err)
 	if mayArriveLater {
 		stored, err := p.store.put(b.order.destination, r.result(&p), p.resent)
+		r.update(func(now *progress) { now.stored = err == nil })
 		b.order.unsynced, b.cause, own = stored, p.err, p.warning
 		if err != nil {
 			p.storeErr = err

@@ -82,6 +82,7 @@ type progress struct {
 
 	resent    bool // a server may have the result
 	delivered bool
+	stored    bool
 	err       error  // of the last attempt
 	warning   string // the first one
 }

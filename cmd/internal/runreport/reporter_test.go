@@ -195,14 +195,16 @@ func TestAResultIsStoredIfItsReportsGetNoTurnBeforeTheHandOver(t *testing.T) {
 	})
 }
 
-func TestFinishDoesNotWaitForAStoreThatHangs(t *testing.T) {
+func TestFinishDoesNotWaitForASenderWhoseStartHangs(t *testing.T) {
 	inWorld(t, func(_ *testing.T, w *world) {
 		w.down = true
 		w.StartSender = func(Order) error {
 			sleep(w.senderLife, 10*time.Second)
 			return nil
 		}
-		w.job("k", "may not be recorded")
+		w.job("k", "its sender may not have started")
+		w.SenderRisk = "may end with the unit"
+		w.job("k", "may end with the unit")
 	})
 }
 

@@ -251,7 +251,7 @@ func TestTimingAResultWaitsForItsOwnCluster(t *testing.T) {
 }
 
 func TestTimingUnderSystemdARunSaysWhatWaitsAndItsSenderTriesOnceMoreAfterTerm(t *testing.T) {
-	t.Parallel()
+	// The test isn't parallel, because the run has only a tenth of a second to start its sender.
 	s := clitest.StartServer(t, "--data-dir", t.TempDir())
 	proxy, _ := distantProxy(t, s.Addr, 400*time.Millisecond)
 	state := filepath.Join(testenv.StateDir(t), "unit")
