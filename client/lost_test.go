@@ -43,7 +43,7 @@ func TestAnAdminsReleaseOfTwoKeysWaitsForWorkThatWasCutOff(t *testing.T) {
 			_, err := c.leader.service.Evict(lock.Key(), lock.Token())
 			wantKinds(l, err)
 		}
-		l.sleep(DefaultHoldLease / 3)
+		l.sleep(DefaultHoldLease / 2) // both renewals have been refused
 		h.finish <- fmt.Errorf("request: %w", context.Canceled)
 		h.join()
 		l.wantFree(b, "j", false)
