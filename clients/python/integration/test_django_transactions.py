@@ -1,6 +1,6 @@
 """Locks that are left inside Django's transactions, in this process, with SQLite and the fake."""
 
-import os
+import multiprocessing
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -10,7 +10,7 @@ from typing import Any
 import django
 import pytest
 from asgiref.sync import async_to_sync, sync_to_async
-from conftest import eventually
+from conftest import TIMEOUT, eventually
 from django.conf import settings
 from django.db import connection, connections, transaction
 from django.db.transaction import atomic
@@ -195,13 +195,17 @@ def test_async_code_inside_the_transaction_does_not_wait_for_it(caplog: Any) -> 
     assert EARLY in caplog.text
 
 
-def test_a_forked_child_neither_gets_nor_releases_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_forked_child_neither_gets_nor_releases_it() -> None:
+    def use_in_child() -> None:
+        pytest.raises(tl.Held, use)
+        assert locks.holders("a")
+
     with atomic():
         use()
-        with monkeypatch.context() as child:
-            child.setattr(os, "getpid", lambda: 0)
-            pytest.raises(tl.Held, use)
-        assert locks.holders("a")
+        child = multiprocessing.get_context("fork").Process(target=use_in_child, daemon=True)
+        child.start()
+        child.join(TIMEOUT)
+        assert child.exitcode == 0
     assert not locks.holders("a")
 
 

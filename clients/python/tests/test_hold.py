@@ -252,14 +252,23 @@ def test_a_daemon_keeps_the_files_that_reuse_the_parents_descriptors(server, key
     assert run_python(server, code, key) == "True\n"
 
 
-def test_a_waiter_that_survives_a_fork_like_a_greenlet_sends_nothing(proxy, key, monkeypatch):
-    def fork(send):
-        monkeypatch.setattr(os, "getpid", lambda: 0)
-        return refuse(409, "waiting")(send)
-
-    proxy.once["acquire"] = fork
-    fails(tl.Unavailable, proxy.locks.hold(key), "parent process")
-    eventually(lambda: not any(key in thread.name for thread in threading.enumerate()))
+def test_a_waiter_that_survives_a_fork_like_a_greenlet_sends_nothing(proxy, key):
+    """It needs a process of its own, because another process ID ends the library's threads for good."""
+    code = """if True:
+        import os, sys, threading, ticketing_locks as tl
+        def send_and_fork(*request, send=tl._http.Connection.send):
+            send(*request)
+            os.getpid = lambda: 0
+        tl._http.Connection.send, tl._transport.FIRST_TIMEOUT = send_and_fork, 60
+        try:
+            tl.Locks().hold(sys.argv[1]).__enter__()
+        except tl.Unavailable as error:
+            print(error)
+        for thread in threading.enumerate():
+            if sys.argv[1] in thread.name:
+                thread.join()"""
+    proxy.once["acquire"] = refuse(409, "waiting")
+    assert "parent process" in run_python(proxy.address, code, key)
     assert len(proxy.requests) == 1
 
 
