@@ -256,7 +256,7 @@ func (h *holder) finish(caller, ctx context.Context, locks []*Ticket, end ending
 		end = h.campaign.reportedEnding(caller, end)
 	}
 	for _, t := range locks {
-		t.errored.Store(end.err != nil)
+		t.errored.Store(end.err != nil && end.outcome != Interrupted)
 	}
 	atRelease := h.release(caller, context.WithoutCancel(caller), locks, h.options.releaseAfter(end))
 	failure := cmp.Or(lost, atRelease)

@@ -40,10 +40,8 @@ func (a *historyRoutes) contention(w http.ResponseWriter, r *http.Request) error
 	if trim && beginsInRange { // a shorter range also has finer steps
 		report = between(report.KnownSince, to)
 	}
-	wider := filter.Wider() // before the filter sees later rows
-	contention.BackdateStandbys(&report, between)
 	c := contentionOf(&report)
-	c.Wider = wider
+	c.Wider = filter.Wider()
 	answer.JSON(w, c)
 	return nil
 }

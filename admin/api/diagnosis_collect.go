@@ -106,7 +106,7 @@ func (a *statusRoutes) collectPresent(
 	}
 	if p.KnowsLocks {
 		p.Stuck = a.Stuck.Report().Locks
-		p.Waits = a.reader.longestWaits(maxExamined, mayNeedAttention)
+		p.Waits = a.reader.longestWaits(maxExamined)
 		p.Namespaces = a.permits.allNamespaces()
 	}
 	return p

@@ -104,7 +104,7 @@ func (a *statusRoutes) overview(w http.ResponseWriter, r *http.Request) error {
 		f.Jobs, f.Health.Jobs = jobs.Survey(all)
 	}
 	f.Namespaces = a.locks.fullestNamespaces()
-	for _, l := range a.reader.longestWaits(longestRows, isContending) {
+	for _, l := range a.reader.longestWaits(longestRows) {
 		f.LongestWaits = append(f.LongestWaits, apitypes.LongWait{Key: l.Key, Waiter: a.locks.waiterOf(&l.Waiter)})
 	}
 	for _, k := range a.Locks.LongestHeld(longestRows) {

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
@@ -169,6 +170,26 @@ func TestABadDeployIsListedHalfAnHourLaterButItsRecoveryIsNot(t *testing.T) {
 		time.Sleep(3 * time.Minute)
 		w.wantRows("since=1h", row, "neutral | Fewer requests | order:*")
 	})
+}
+
+func TestOnlyAJobCanFailAndACancelledHoldIsNoError(t *testing.T) {
+	for outcome, rows := range map[uint64][]string{
+		wire.OutcomeFailed: {"earlier | Errors | cart"}, wire.OutcomeInterrupted: nil,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newSituation(t)
+			shop := w.pod("shop")
+			for range 20 {
+				w.acquire(shop, "cart", 0)
+				end := wire.Fields{Errored: true}
+				end.Outcome = outcome
+				w.service.ReleaseWith(shop, 1, "cart", w.service.Key("cart").Token, &end)
+				time.Sleep(time.Second)
+			}
+			time.Sleep(5 * time.Minute)
+			w.wantRows("since=1h", rows...)
+		})
+	}
 }
 
 func TestProblemsRejectsInvalidParameters(t *testing.T) {

@@ -13,19 +13,12 @@ import (
 // maxExamined is how many keys, and waiters of a key, a search examines if the first ones are standbys.
 const maxExamined = table.MaxRows
 
-// isContending reports whether a wait counts as contention.
-func isContending(w *service.Waiter) bool { return !w.Standby }
-
-// mayNeedAttention reports whether a long wait would be a problem. That excludes waiters that may be the standbys of a
-// newly elected leader.
-func mayNeedAttention(w *service.Waiter) bool { return !w.Standby && !w.MayStandBy }
-
-// longestWaits returns the first waiter of each key that counts, the longest wait first. Standbys must not count.
-func (a *reader) longestWaits(limit int, counts func(*service.Waiter) bool) []service.LongWait {
+// longestWaits returns the first waiter of each key that is no standby, the longest wait first.
+func (a *reader) longestWaits(limit int) []service.LongWait {
 	var list []service.LongWait
 	for _, w := range a.Locks.Longest(maxExamined) {
-		if !counts(&w.Waiter) {
-			w.Waiter = a.firstWaiter(w.Key, counts)
+		if w.Standby {
+			w.Waiter = a.firstWaiter(w.Key)
 		}
 		if w.Position != 0 {
 			list = append(list, w)
@@ -35,14 +28,14 @@ func (a *reader) longestWaits(limit int, counts func(*service.Waiter) bool) []se
 	return list[:min(len(list), limit)]
 }
 
-// firstWaiter returns the first waiter of a key that counts, or the zero Waiter.
-func (a *reader) firstWaiter(key string, counts func(*service.Waiter) bool) service.Waiter {
+// firstWaiter returns the first waiter of a key that is no standby, or the zero Waiter.
+func (a *reader) firstWaiter(key string) service.Waiter {
 	if a.Locks.Key(key).OnlyStandbys {
 		return service.Waiter{}
 	}
 	queue, _ := a.Locks.Queue(key, 0, maxExamined)
 	for _, w := range queue {
-		if counts(&w) {
+		if !w.Standby {
 			return w
 		}
 	}
@@ -51,7 +44,7 @@ func (a *reader) firstWaiter(key string, counts func(*service.Waiter) bool) serv
 
 // longestWait returns the age of the oldest waiter that is not a standby, or 0.
 func (a *reader) longestWait() time.Duration {
-	list := a.longestWaits(1, isContending)
+	list := a.longestWaits(1)
 	if len(list) == 0 {
 		return 0
 	}

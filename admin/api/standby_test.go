@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -27,6 +26,9 @@ func TestStandbysAreNotContention(t *testing.T) {
 		wait := func(key string, limit time.Duration) {
 			claims++
 			x := wire.Fields{Claim: wire.Claim{claims}, Attempt: 1, Options: wire.Options{Job: key == "job"}}
+			if key == "election" {
+				x.Note = "spare"
+			}
 			w.service.Acquire(c, service.Acquire{Key: key, Wait: limit, Lease: time.Minute, Ext: &x})
 		}
 		for _, key := range []string{"election", "impatient", "pile", "other"} {
@@ -78,76 +80,16 @@ func TestStandbysAreNotContention(t *testing.T) {
 	})
 }
 
-// In its first five minutes, a leader looks like a copy that takes its turn. Its standbys count as contention then, but nobody
-// has to act, neither at the start nor after one of them has taken over.
-func TestUndeclaredStandbysNeverNeedAttention(t *testing.T) {
+func TestACopyThatWaitsWithoutANoteNeedsAttention(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		campaign := func(name string, claim byte) *service.Session {
-			c := w.client(name)
-			x := wire.Fields{Claim: wire.Claim{claim}, Attempt: 1}
-			w.service.Acquire(c, service.Acquire{Key: "leader", Wait: wire.MaxLongWait, Lease: time.Hour, Ext: &x})
-			return c
-		}
-		watch := func(span time.Duration, contended int) (o apitypes.Overview) {
-			t.Helper()
-			for range span / (20 * time.Second) {
-				time.Sleep(20 * time.Second)
-				o = apitypes.Overview{}
-				w.get("/overview", &o)
-				if len(queuesOf(o.Attention.Items)) > 0 || len(o.Contended) != contended || len(o.Standbys) != 1-contended {
-					t.Fatalf("got the items %+v, the contended keys %+v and the standbys %+v", o.Attention.Items, o.Contended, o.Standbys)
-				}
-			}
-			return o
-		}
-		first := campaign("web-1 scheduler[1]", 1)
-		campaign("web-2 scheduler[2]", 2)
-		campaign("web-3 scheduler[3]", 3)
-		watch(280*time.Second, 1)
-		watch(10*time.Minute, 0)
-
-		w.service.Release(first, "leader", w.service.Key("leader").Token)
-		if o := watch(280*time.Second, 1); o.Locks.LongestWait != 0 {
-			t.Errorf("the wait of the remaining standby counts with %d ms", o.Locks.LongestWait)
-		}
-		watch(time.Minute, 0)
-	})
-}
-
-func TestAnotherProgramBehindPossibleStandbysNeedsAttention(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
-		for _, name := range []string{"web-1 scheduler[1]", "web-2 scheduler[2]", "db-1 migrate[3]"} {
+		for _, name := range []string{"web-1 scheduler[1]", "web-2 scheduler[2]"} {
 			w.service.Acquire(w.client(name), service.Acquire{Key: "leader", Wait: wire.MaxLongWait, Lease: time.Hour})
 		}
 		time.Sleep(longQueueWait)
 		items := queuesOf(w.attention().Items)
-		if len(items) != 1 || !strings.HasPrefix(items[0].Lines[0].Message, "db-1 migrate[3]") {
+		if len(items) != 1 || !strings.HasPrefix(items[0].Lines[0].Message, "web-2 scheduler[2]") {
 			t.Errorf("got %+v", items)
-		}
-	})
-}
-
-func TestALeaderIsNotBlamedForTheFirstMinutesOfItsStandby(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w, start := newWorld(t), time.Now()
-		for _, name := range []string{"web-1 scheduler[1]", "web-2 scheduler[2]", "db-1 migrate[3]"} {
-			w.service.Acquire(w.client(name), service.Acquire{Key: "leader", Wait: wire.MaxLongWait, Lease: time.Hour})
-		}
-		for range 7 * 60 { // the profile takes a longer pause between collections for a frozen process
-			time.Sleep(time.Second)
-			w.get("/contention/key?key=leader", new(apitypes.KeyUse))
-		}
-		for _, length := range []time.Duration{time.Minute, 6 * time.Minute} {
-			var c apitypes.Contention
-			w.get(fmt.Sprintf("/contention?from=%d&to=%d", start.UnixMilli(), start.Add(length).UnixMilli()), &c)
-			if each := float64(length.Milliseconds()); c.Waiting.Wait != each || c.Standbys.Wait != each {
-				t.Errorf("in the first %s: got the waiting %+v and the standbys %+v", length, c.Waiting, c.Standbys)
-			}
-			if len(c.Causes) != 1 || !slices.Equal(c.Causes[0].Waiters, []string{"db-* migrate"}) {
-				t.Errorf("in the first %s: got the causes %+v", length, c.Causes)
-			}
 		}
 	})
 }

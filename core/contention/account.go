@@ -28,7 +28,6 @@ type lane struct {
 type debtorID struct {
 	program Program // only for Held
 	cause   Cause
-	leads   bool // its grant is exclusive and has lasted leaderHold
 }
 
 // debtor is the grants of one program on one key, or another cause.
@@ -55,8 +54,8 @@ type holding struct {
 	client lock.Holder
 	began  time.Duration // when it was granted
 	from   time.Duration // sums.share at that time
-	// mayLead is set for an exclusive grant until noteLeader has moved it to a leader's debtor.
-	mayLead bool
+
+	isExclusive bool
 }
 
 // Grant describes a current grant.
@@ -155,14 +154,8 @@ func (a *Account) chargeVacancy(why Cause, passed time.Duration) {
 	}
 }
 
-// charge charges the time until then.
+// charge charges the time until then to the holders, or to the vacancy.
 func (a *Account) charge(until time.Duration) {
-	a.noteLeader(until)
-	a.chargeCauses(until)
-}
-
-// chargeCauses charges the time until then to the holders, or to the vacancy.
-func (a *Account) chargeCauses(until time.Duration) {
 	if until <= a.at {
 		return
 	}
@@ -372,7 +365,7 @@ func (a *Account) Hold(now time.Duration, g *Grant) (added bool) {
 	a.settle(d, 1)
 	a.holders++
 	a.releasing = 0
-	h := holding{debtor: d, since: now, client: g.Client, began: now - g.Age, from: a.sums.share, mayLead: !g.Shared}
+	h := holding{debtor: d, since: now, client: g.Client, began: now - g.Age, from: a.sums.share, isExclusive: !g.Shared}
 	if !g.Shared { // for a wait that began before the account
 		h.from -= g.Age
 	}
@@ -426,8 +419,7 @@ func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
 // not the holder's fault. It still counts toward the key's utilization, until End.
 func (a *Account) Release(now time.Duration, token uint64) {
 	h := &a.first
-	isExclusive := h.debtor != nil && (h.mayLead || h.debtor.leads)
-	if isExclusive && token == a.firstToken {
+	if h.isExclusive && token == a.firstToken {
 		a.End(now, token, now-h.began)
 		a.releasing = token
 	}

@@ -225,7 +225,6 @@ func (l *Ledger) Return(now time.Duration, r *Returner) {
 		behind.cause = Cooldown
 	case g.Since <= l.leadership && g.Holders <= 1:
 		behind.program = ProgramOf(g.Holder)
-		behind.leads = g.Slots <= 1 && now-g.Since >= leaderHold
 	}
 	labels.Cause, labels.Holder = behind.cause, behind.program.name()
 	labels.Standby = standsBy(r.Program, r.Patience, behind, 1)

@@ -77,28 +77,6 @@ func Select(p *Profile, from, to time.Time, within scope.Scope, filter *grouping
 	return r
 }
 
-// BackdateStandbys counts the first minutes of an undeclared standby's wait as standby time, which the ledger couldn't know then.
-// It moves a row in which no wait ended, if its waiter stood by behind the same holder in the range or just after it.
-// report must select the same keys as r. Series is left as it was recorded.
-func BackdateStandbys(r *Report, report func(from, to time.Time) Report) {
-	stoodBy := map[Labels]bool{}
-	for _, row := range slices.Concat(r.Rows, report(r.To, r.To.Add(leaderHold)).Rows) {
-		isNamed := row.Pattern != "" && row.Holder != "" && row.Waiter != ""
-		if row.Standby && isNamed {
-			row.Standby = false
-			stoodBy[row.Labels] = true
-		}
-	}
-	sum := table{}
-	for _, row := range r.Rows {
-		if row.Waits == 0 && stoodBy[row.Labels] {
-			row.Standby = true
-		}
-		sum.add(row.Labels, row.Counts)
-	}
-	r.Rows = sum.ranked()
-}
-
 // Totals returns the sums of all rows.
 func (r *Report) Totals() (waiting, standbys Counts) {
 	for _, row := range r.Rows {

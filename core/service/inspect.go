@@ -136,8 +136,7 @@ func (s *Service) viewWaiter(w *waiter, position int) Waiter {
 	return Waiter{
 		ID: w.id, Position: position, Owner: w.owner, Holder: w.session.holder, Lease: w.lease,
 		Waited: now - w.waitStart, Left: max(0, w.waitEnd-now), InProgress: w.state == proposed, Slots: w.share().Slots,
-		Cause: s.profile.causeOf(w, &why), Standby: w.profiled.StandsBy(&why), MayStandBy: w.profiled.MayStandBy(),
-		Holding: w.holding(),
+		Cause: s.profile.causeOf(w, &why), Standby: w.profiled.StandsBy(), Holding: w.holding(),
 	}
 }
 

@@ -15,7 +15,7 @@ func (s *Service) LongestWaits() map[string]time.Duration {
 	for range min(s.usage.arrivals.len, maxWaitersRead) {
 		prefix := prefixOf(w.namespace())
 		_, found := longest[prefix]
-		if !found && !s.profile.standsBy(w) {
+		if !found && !w.profiled.StandsBy() {
 			longest[prefix] = s.clock.now - w.waitStart
 		}
 		w = w.inArrivals.next()
@@ -32,15 +32,10 @@ func (s *Service) Standbys() (n int) {
 	defer s.mu.Unlock()
 	w := s.usage.arrivals.first()
 	for range min(s.usage.arrivals.len, maxStandbys) {
-		if s.profile.standsBy(w) {
+		if w.profiled.StandsBy() {
 			n++
 		}
 		w = w.inArrivals.next()
 	}
 	return n
-}
-
-func (p *profiler) standsBy(w *waiter) bool {
-	why := p.explain(w, 0)
-	return w.profiled.StandsBy(&why)
 }

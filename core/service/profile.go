@@ -195,7 +195,7 @@ func (p *profiler) finished(w *waiter, v verdict) (cause WaitCause, stoodBy bool
 	switch {
 	case a != nil:
 		ending := endingOf(w, v)
-		stoodBy = w.profiled.StoodBy(&why, ending)
+		stoodBy = w.profiled.StoodBy(&why)
 		mayReturn := v.result == AcquireGone || ending == contention.Continues
 		if w.claimed() && mayReturn {
 			a.Keep(p.clock.now)

@@ -38,8 +38,6 @@ func (p *profiler) patience(w *waiter) contention.Patience {
 		return contention.Standby
 	case w.isJob():
 		return contention.Rerun
-	case unlimited:
-		return contention.Unlimited
 	}
 	return contention.Limited
 }

@@ -178,7 +178,7 @@ func TestWhoIsTheStandbyOfAnElection(t *testing.T) {
 		leader.renew("k", 1, 4*time.Minute)
 		w.sleep(3*time.Minute + 5*time.Second)
 		w.wantCharges(map[string]string{
-			"holder web-1 cron>web-2 cron k": "5m0s", "holder web-1 cron>web-2 cron k standby": "5s",
+			"holder web-1 cron>web-2 cron k": "5m5s",
 			"holder web-1 cron>web-3 cron k": "5m5s", "holder web-1 cron>web-2 report k": "5m5s",
 			"holder web-1 cron>noted k standby": "5m5s",
 		})

@@ -70,7 +70,6 @@ type Waiter struct {
 	Slots      uint32        // as requested; 0 if it is exclusive
 	Cause      WaitCause     // of its wait so far
 	Standby    bool          // it waits on purpose, to take over if the holder fails
-	MayStandBy bool          // it waits without a limit for a copy of its program, so it is a standby once that grant is five minutes old
 	Holding    wire.Tokens   // as in an AcquireEvent
 }
 

@@ -41,7 +41,7 @@ func RefusalOf(reason string) *Cause {
 	return &Cause{Kind: Refusal, Reason: reason}
 }
 
-func rejectionText(reason string) string {
+func RejectionText(reason string) string {
 	return cmp.Or(rejectionTexts[reason], "a limit was reached")
 }
 

@@ -15,7 +15,6 @@ const (
 	NodeDown     CauseKind = "node_down"
 
 	LongHold   CauseKind = "long_hold"   // Is, Was, Holds
-	InTurn     CauseKind = "in_turn"     // long holds of one key, by the waiting program; Is, Was, Holds
 	OwnLock    CauseKind = "own_lock"    // the waiter's own process held the lock
 	Blocker    CauseKind = "blocker"     // a program that didn't change, or is new; Is, Was
 	Shift      CauseKind = "shift"       // Measure, Is, Was, Holds
@@ -33,6 +32,8 @@ const (
 	ByClient  CauseKind = "client"     // OtherClient
 	NoLock    CauseKind = "no_lock"
 
+	// Only stored episodes have these.
+	InTurn     CauseKind = "in_turn"     // long holds of one key, by the waiting program; Is, Was, Holds
 	KeyChanged CauseKind = "key_changed" // Key is the new one, OtherKey the old one
 	KeyDropped CauseKind = "key_dropped"
 	Spelling   CauseKind = "spelling"   // Key, OtherKey

@@ -22,7 +22,7 @@ const (
 	Overlap        Symptom = "overlap"
 	Unprotected    Symptom = "unprotected" // a lock no longer excludes what it should
 	RanAtOnce      Symptom = "ran_at_once" // two runs of a job, of which one had no lock
-	Repeated       Symptom = "repeated"    // a task ran twice
+	Repeated       Symptom = "repeated"    // a task ran twice; only in episodes that 0.11.0 has stored
 	Lost           Symptom = "lost"
 	Revoked        Symptom = "revoked" // by an admin, or by another client
 	OfServer       Symptom = "server"  // it has a Finding
@@ -119,6 +119,11 @@ type Count struct {
 // IsHarmless reports whether the episode is only a change.
 func (e *Episode) IsHarmless() bool {
 	return e.Symptom.isHarmless() || e.Finding != nil && e.Finding.Neutral
+}
+
+// MayGoOn reports whether a judgment at some time needs a stored episode.
+func (e *Episode) MayGoOn(at units.Millis) bool {
+	return e.Overlaps(units.Span{From: at - Revisable, To: at})
 }
 
 // IsOfFault reports whether the episode has waits or lost locks that belong to an outage or a stall of the server.

@@ -29,7 +29,6 @@ type Input struct {
 	Faults     []Fault
 	Victims    map[uint64]bool // the tokens of the locks that the history knows to be lost in an outage
 	Commits    []Commit
-	Twins      []*Call            // holds that overlapped one with another spelling of their key, whether or not Holds has them
 	Cleared    map[Suspicion]bool // those that the records have disproved
 	Rollouts   []rollouts.Rollout
 	FirstSeen  map[string]units.Millis // by client

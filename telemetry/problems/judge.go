@@ -42,9 +42,7 @@ func Judge(in *Input) (found []*Episode, omitted []units.Span) {
 	for _, holds := range j.holds {
 		found = append(found, j.changes(holds)...)
 	}
-	found = append(found, j.keyChanges()...)
-	found = append(found, j.spellings()...)
-	found = j.followSafetyFindings(found)
+	found = j.withRefuted(found)
 
 	found = where(found, func(e *Episode) bool { return e.To >= in.Now-Revisable })
 	slices.SortFunc(found, byGravity)
@@ -57,6 +55,22 @@ func Judge(in *Input) (found []*Episode, omitted []units.Span) {
 	return found[:kept], omitted
 }
 
+// withRefuted adds the stored safety findings that the records have disproved, and marks them as withdrawn.
+func (j *judgment) withRefuted(found []*Episode) []*Episode {
+	isRefuted := func(e *Episode) bool {
+		return j.Cleared[Suspicion{e.Symptom, e.Cause.Token}] && e.size() == 1 && e.Noticed >= j.Now-Lookback
+	}
+	for _, stored := range where(j.Earlier, isRefuted) {
+		if !slices.ContainsFunc(found, stored.isRevisedAs) {
+			found = append(found, new(*stored))
+		}
+	}
+	for _, e := range found {
+		e.Withdrawn = isRefuted(e)
+	}
+	return found
+}
+
 func newJudgment(in *Input) *judgment {
 	holds := slices.Clone(in.Holds)
 	slices.SortFunc(holds, func(a, b *Hold) int { return a.compareEnds(&b.Call) }) // byEnd is slower
@@ -66,7 +80,6 @@ func newJudgment(in *Input) *judgment {
 	for _, list := range j.holds {
 		harms = append(harms, erroredHolds(list)...)
 		harms = append(harms, j.lostHolds(list)...)
-		harms = append(harms, j.repeatedHolds(list)...)
 	}
 	harms = endedIn(harms, units.Span{From: in.Now - Lookback, To: in.Now})
 	slices.SortStableFunc(harms, byEnd)
@@ -148,7 +161,6 @@ func (j *judgment) hasNarrowerHarm(e *Episode) bool {
 
 // timesThatCount returns when the harms of one symptom and pattern were a problem.
 func (j *judgment) timesThatCount(symptom Symptom, harms []*Harm) (times []units.Span) {
-	harms = where(harms, func(h *Harm) bool { return !j.wasElected(h) })
 	certain := where(harms, func(h *Harm) bool { return !h.MayBeRoutine })
 	for _, s := range clustersOf(certain, symptom.pause()) {
 		if isSubstantial(symptom, endedIn(certain, s)) {
@@ -191,16 +203,6 @@ func (j *judgment) continuation(e *Episode, harms []*Call) []units.Span {
 		return nil
 	}
 	return []units.Span{s}
-}
-
-// wasElected reports whether a wait was that of a candidate in an election: it waited behind its own program, and then
-// kept the lock for a long time itself. The server knows a standby only if it has waited behind a settled leader.
-func (j *judgment) wasElected(w *Harm) bool {
-	isLeader := func(h *Hold) bool { return h.Token == w.Token && h.Length() >= max(minute, w.Length()) && !h.IsRun }
-	isStranger := func(h *Hold) bool { return h.Program != w.Program }
-	holds := j.blocked[w.Key]
-	isLong := w.Symptom == Wait && !w.MayBeRoutine
-	return isLong && slices.ContainsFunc(holds, isLeader) && !slices.ContainsFunc(holds, isStranger)
 }
 
 // isSubstantial excuses only a timeout or two after a short wait.

@@ -129,9 +129,6 @@ func (c *comparison) explainBlockers(blockers blame, harms, sample []*Harm) Caus
 	case shareOf(blockers, func(h *Hold) bool { return c.waitedForCommits(h, b.usual) }) >= most:
 		return Cause{Kind: SlowCommits}
 	}
-	if cause, isFound := c.heldInTurn(blockers, harms); isFound {
-		return cause
-	}
 	if cause, isFound := c.stuckHolds(blockers, &b); isFound {
 		return cause
 	}

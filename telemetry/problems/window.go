@@ -110,6 +110,15 @@ func (g *group) add(h *Hold, limit int) {
 	g.weight += h.Weight
 }
 
+// detached returns a copy whose texts aren't part of a large block of records.
+func (c *Call) detached() Call {
+	kept := *c
+	for _, text := range []*string{&kept.Key, &kept.Pattern, &kept.Process, &kept.Client, &kept.Source} {
+		*text = strings.Clone(*text)
+	}
+	return kept
+}
+
 // Drop removes the step that has a time and all later ones, so that they can be added again.
 func (w *Window) Drop(after units.Millis) {
 	maps.DeleteFunc(w.steps, func(number int64, _ *windowStep) bool { return number >= int64(after/Step) })

@@ -186,11 +186,11 @@ func (e *Episode) causeText(who string) string {
 	case Paused:
 		return AnAdmin + " had paused the job" + reasonText(c.Reason)
 	case Refusal:
-		return rejectionText(c.Reason)
+		return RejectionText(c.Reason)
 	case Quota:
-		return rejectionText(c.Reason) + ", and " + who + " held most of its locks"
+		return RejectionText(c.Reason) + ", and " + who + " held most of its locks"
 	case Crowd:
-		return fmt.Sprintf("%s, mostly from %s waiting for %s", rejectionText(c.Reason), who, place)
+		return fmt.Sprintf("%s, mostly from %s waiting for %s", RejectionText(c.Reason), who, place)
 	case ByClient:
 		return fmt.Sprintf("the client %s released the lock while %s was still using it", c.OtherClient, who)
 	case KeyChanged:

@@ -46,12 +46,6 @@ type Rollout struct {
 	Client  string       `json:"client"` // the first new one
 }
 
-// IsOfCronJob reports whether a client runs in a pod that a Kubernetes CronJob has started for one run.
-func IsOfCronJob(client string) bool {
-	host, _, _ := strings.Cut(client, " ")
-	return cronJobPod().MatchString(host)
-}
-
 type span struct{ From, To units.Millis }
 
 // instance is what a rollout replaces: all pods of a ReplicaSet, or else one host.

@@ -19,7 +19,7 @@ type Present struct {
 
 	Deadlocks   []service.Deadlock
 	Jobs        []*jobs.Status
-	Waits       []service.LongWait // the first waiter of each key that can't be a standby, the longest wait first
+	Waits       []service.LongWait // the first waiter of each key that is no standby, the longest wait first
 	Stuck       []stuck.Lock
 	Limits      []apitypes.Limit
 	Connections apitypes.Quota

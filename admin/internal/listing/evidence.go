@@ -31,7 +31,6 @@ const (
 type Evidence struct {
 	*Sources
 	window     problems.Window
-	twins      problems.TwinFinder
 	overlaps   []history.Event
 	missing    []units.Span // the times that the journal lacked when they were read
 	readTo     units.Millis
@@ -53,7 +52,6 @@ func (e *Evidence) Judge(at, now units.Millis) *problems.Verdict {
 	e.learnPatterns(at)
 	unread := e.readJournal(in, &logged)
 	e.window.Fill(in)
-	e.addTwins(in)
 	isSampled := map[uint64]bool{}
 	for _, h := range in.Holds {
 		if h.Ending > problems.Errored {
@@ -146,9 +144,6 @@ func (e *Evidence) readJournal(in *problems.Input, logged *history.Evidence) (un
 		switch {
 		case h.To <= in.Now:
 			e.window.Add(&h, r.Kind == journal.Tries)
-			if r.Kind.IsHold() {
-				e.twins.Add(&h.Call)
-			}
 		case r.Kind.IsHold() && len(in.Holds) < maxOpenHolds:
 			h.To, h.IsOpen, h.Ending = in.Now, true, problems.Released
 			in.Holds = append(in.Holds, new(h))
@@ -196,7 +191,7 @@ func (e *Evidence) addEvent(in *problems.Input, event *history.Event, v *review,
 		h.Symptom, h.Known = problems.Rejected, problems.RefusalOf(event.Text)
 	case history.TopicFailure:
 		wasStopped := event.Stopped || details.Outcome == lock.Interrupted.String()
-		if !wasStopped {
+		if !wasStopped && v.wasJob(event.Key) {
 			h.Symptom, h.From = problems.FailedRun, at-event.Held
 			h.Known = &problems.Cause{
 				Kind: problems.Exit, Reason: details.Outcome, Code: int64(cmp.Or(details.ExitCode, details.Signal)),

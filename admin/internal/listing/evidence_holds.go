@@ -26,7 +26,7 @@ func (e *Evidence) holdOf(r *journal.Record) problems.Hold {
 	}
 	h := problems.Hold{
 		Call:  e.callOf(r.Key, who, r.Token, r.From.Millis(), r.To.Millis()),
-		IsRun: r.Outcome != "" || e.past.Jobs[r.Key] != nil,
+		IsRun: e.past.Jobs[r.Key] != nil,
 		Lease: units.Millis(r.Lease), Cooldown: units.Millis(r.Cooldown), Slots: int64(r.Slots), Renewals: int64(r.Renewals),
 	}
 	h.Source, h.Port, h.Loss = r.Source, r.Port, lossOf(r.Loss())
@@ -39,6 +39,7 @@ func (e *Evidence) holdOf(r *journal.Record) problems.Hold {
 		h.Ending = problems.Forced
 	case r.Has(journal.GaveUp):
 		h.Ending = problems.GivenUp
+	case r.Outcome == lock.Interrupted.String() && !h.IsRun: // a cancelled hold is no error
 	case r.Errored, r.Outcome != "" && r.Outcome != lock.Succeeded.String():
 		h.Ending = problems.Errored
 	}
@@ -123,14 +124,6 @@ func (e *Evidence) addLateRequests(in *problems.Input, unread units.Span) {
 
 func overlapOf(token uint64) problems.Suspicion {
 	return problems.Suspicion{Symptom: problems.Overlap, Token: token}
-}
-
-// addTwins adds the holds that overlapped one with another spelling of their key.
-func (e *Evidence) addTwins(in *problems.Input) {
-	e.twins.Fill(in)
-	for _, c := range in.Twins {
-		e.setPattern(c)
-	}
 }
 
 // addOverlaps searches the time since its last call. It continues next time if that has too many late requests.

@@ -53,6 +53,12 @@ func (e *Evidence) addJobs(in *problems.Input, v *review) {
 	}
 }
 
+// wasJob reports whether a key is a job, or was one until an admin removed its record. Plain locks can have outcomes too.
+func (v *review) wasJob(key string) bool {
+	forgets := func(a action) bool { return a.Action == "forget-job" && a.key == key }
+	return v.past.Jobs[key] != nil || slices.ContainsFunc(v.actions, forgets)
+}
+
 func hasSucceeded(r lock.Run) bool { return r.Ending == lock.Succeeded }
 
 func (e *Evidence) callOfRun(j *jobs.Status, r *lock.Run, now units.Millis) problems.Call {

@@ -225,7 +225,7 @@ export async function release(acquired: Acquired, result: Result<unknown>): Prom
   const { lease } = tenure;
   const outcome = outcomeOf(acquired, result);
   const fields = releaseFields(terms, outcome, result);
-  const hasErrored = result.settled.status === 'rejected' && !isSuccess(outcome);
+  const hasErrored = result.settled.status === 'rejected' && !isSuccess(outcome) && outcome !== 'interrupted';
   const ending = { isSuccess: isSuccess(outcome), hasErrored, wasCutOff: isCutOff(tenure, result) };
   const needsRecord = ending.isSuccess && Boolean(terms.isPeriodic || terms.options.cooldown);
   const usualWait = needsRecord ? REPORT_WAIT : RELEASE_WAIT;

@@ -1,5 +1,6 @@
 """The program and the lines that acquired a lock, and the mark of a block that raised."""
 
+import asyncio
 import json
 from contextlib import suppress
 from typing import Any
@@ -40,7 +41,7 @@ def test_the_server_learns_the_line_and_that_the_block_raised(proxy: Any, key: s
     assert header(proxy, "release", "Ticketing-Errored")[0] == "true"
 
 
-@pytest.mark.parametrize("end", [GeneratorExit, SystemExit])
+@pytest.mark.parametrize("end", [GeneratorExit, SystemExit, KeyboardInterrupt, asyncio.CancelledError])
 def test_a_clean_end_is_no_error(proxy: Any, key: str, end: type[BaseException]) -> None:
     with suppress(end), tl.Locks(proxy.address).hold(key):
         raise end

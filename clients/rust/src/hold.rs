@@ -285,7 +285,7 @@ impl Hold {
             Err(err) if err.kind() == ErrorKind::Stopped => self.outcome_of_stop(),
             Err(_) => self.reported(Outcome::Failed),
         };
-        let errored = returned_error && outcome != Outcome::Succeeded;
+        let errored = returned_error && !matches!(outcome, Outcome::Succeeded | Outcome::Interrupted);
         let cooldown = if outcome == Outcome::Succeeded { self.terms.cooldown } else { Duration::ZERO };
         let is_lost = result.as_ref().is_err_and(|err| err.kind() == ErrorKind::Lost);
         let is_held = result.as_ref().err().is_none_or(|err| err.kind() == ErrorKind::Stopped);

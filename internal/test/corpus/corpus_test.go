@@ -144,7 +144,7 @@ func checkTruth(t *testing.T, o *outcome, seed uint64) {
 			counts[h.symptom] += oneIf(!o.isDisturbed(h))
 		}
 		isHarmed := counts[timedOut]+counts[waited] > chanceHarms
-		isUnprotected := counts[lost]+counts[overlap]+counts[missed]+counts[repeated] > 0
+		isUnprotected := counts[lost]+counts[overlap]+counts[missed] > 0
 		if isHealthy && (isHarmed || isUnprotected) {
 			t.Errorf("seed %d: a healthy story has %v", seed, counts)
 		}

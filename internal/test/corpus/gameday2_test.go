@@ -1,37 +1,19 @@
 package corpus
 
 import (
-	"sync/atomic"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 const ms = time.Millisecond
 
-// gameDay2 has twelve problems whose subjects come from public bug reports.
+// gameDay2 has problems whose subjects come from public bug reports.
 var gameDay2 = []story{
-	{"late-clock", lateClock}, {"unawaited-work", unawaitedWork}, {"poison-file", poisonFile},
+	{"unawaited-work", unawaitedWork}, {"poison-file", poisonFile},
 	{"database-pool", databasePool}, {"long-reader", longReader}, {"wrong-unit", wrongUnit},
 	{"preview-environment", previewEnvironment}, {"slow-network", slowNetwork}, {"callback", callback},
 	{"zombie-leader", zombieLeader}, {"undefined-key", undefinedKey}, {"bulk-task", bulkTask},
-}
-
-// lateClock has a host that starts a task after the other host has finished it, so both run it.
-func lateClock(s *stage) *truth {
-	hosts, key := s.programOn(machines, 2), "tasks."+s.key()
-	late := hosts.pods[1]
-	var lastRun atomic.Int64
-	hosts.cron(time.Minute, func(host *pod, tick time.Time) {
-		if host == late && s.isFaultyAt(tick) {
-			s.sleep(9 * time.Second)
-		}
-		if !host.hold(key, try, s.about(2*time.Second)) {
-			return
-		}
-		if before := lastRun.Swap(tick.Unix()); before == tick.Unix() {
-			s.note(repeated, key, host, tick, late)
-		}
-	})
-	return &truth{symptom: repeated, cause: cause{mechanisms: []mechanism{ranTwice}, pods: []*pod{late}}}
 }
 
 // unawaitedWork has a version that releases its lock before it does the work.
@@ -170,7 +152,7 @@ func callback(s *stage) *truth {
 }
 
 // standby has the terms of a candidate in an election.
-var standby = terms{wait: forever, standby: true}
+var standby = terms{wait: forever, standby: true, options: wire.Options{Note: "candidate"}}
 
 // zombieLeader stops working, but keeps renewing its lock until it is restarted.
 func zombieLeader(s *stage) *truth {

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// gameDay3 has twelve more problems whose subjects come from public bug reports.
+// gameDay3 has more problems whose subjects come from public bug reports.
 var gameDay3 = []story{
 	{"hoarded-shards", hoardedShards}, {"long-minimum", longMinimum}, {"overrunning-job", overrunningJob},
-	{"stopped-scheduler", stoppedScheduler}, {"renewal-maximum", renewalMaximum}, {"renamed-key", renamedKey},
+	{"stopped-scheduler", stoppedScheduler}, {"renewal-maximum", renewalMaximum},
 	{"lost-mount", lostMount}, {"refresh-burst", refreshBurst}, {"exit-without-release", exitWithoutRelease},
-	{"bypassed-lock", bypassedLock}, {"forced-release", forcedByAdmin}, {"chain-of-waits", chainOfWaits},
+	{"forced-release", forcedByAdmin}, {"chain-of-waits", chainOfWaits},
 }
 
 // consume lets three consumers own two shards each, and try the other shards every 20 seconds. If hoards is true, two
@@ -126,27 +126,6 @@ func renewalMaximum(s *stage) *truth {
 	return &truth{symptom: overlap, cause: cause{mechanisms: []mechanism{overlapping, renewalsEnded}}}
 }
 
-// renamedKey has a version with another key for its election. Its rollout stalls, so there are two leaders.
-func renamedKey(s *stage) *truth {
-	controller := s.programOn(deployment, 2)
-	oldKey, newKey := s.key()+"-leader", s.text(hexDigits, 8)+"."+s.key()+".example"
-	oldLeader, oldStandby := controller.pods[0], controller.pods[1]
-	s.spawn(func() {
-		g := oldLeader.acquire(oldKey, standby)
-		s.spawn(func() { oldStandby.acquire(oldKey, standby) })
-		s.sleepUntil(s.begin)
-		controller.nextVersion()
-		newLeader := controller.add()
-		newLeader.acquire(newKey, standby)
-		s.sleepUntil(s.finish)
-		s.note(overlap, newKey, newLeader, s.begin, oldLeader)
-		oldStandby.exit()
-		g.release()
-		controller.add().acquire(newKey, standby)
-	})
-	return &truth{symptom: overlap, cause: cause{keys: []string{oldKey, newKey}}}
-}
-
 // lostMount makes all work fail on one host.
 func lostMount(s *stage) *truth {
 	printers, labels := s.programOn(machines, 3), s.keyspace(0)
@@ -203,38 +182,6 @@ func exitWithoutRelease(s *stage) *truth {
 		leader.exit()
 	})
 	return &truth{symptom: lost, cause: cause{mechanisms: []mechanism{expiry, leaseLength}, pods: []*pod{leader}}}
-}
-
-// bypassedLock has a version that runs its task on each host, without asking for the lock.
-func bypassedLock(s *stage) *truth {
-	notifier, key, recipients := s.program(2), "cron:"+s.key(), s.keyspace(0)
-	notifier.rollOutFault()
-	s.every(30*time.Second, func(tick time.Time) {
-		var runs atomic.Int64
-		notify := func(p *pod, t terms) {
-			if runs.Add(1) > 1 {
-				s.note(repeated, key, p, tick)
-			}
-			for range 5 {
-				p.hold(recipients.pick(), t, s.typically(300*ms))
-			}
-		}
-		for _, p := range notifier.current() {
-			s.at(tick.Add(s.about(300*ms)), func() {
-				if p.isBad() {
-					notify(p, within(5*time.Second))
-					return
-				}
-				if g := p.acquire(key, try); g != nil {
-					notify(p, within(5*time.Second).holding(g))
-					g.release()
-				}
-			})
-		}
-	})
-	return &truth{symptom: repeated, cause: cause{
-		mechanisms: []mechanism{lockNotUsed, rollout}, keys: []string{key}, ruledOut: []mechanism{notStarted},
-	}}
 }
 
 // forcedByAdmin has a slow run that an admin releases by force. It carries on beside the next run.

@@ -1,14 +1,13 @@
 package corpus
 
 import (
-	"strings"
 	"time"
 )
 
 // gameDay4 has problems that are easy to miss or misread.
 var gameDay4 = []story{
 	{"leaked-slots", leakedSlots}, {"losing-every-lock", losingEveryLock}, {"crash-loop", crashLoop},
-	{"uppercase-id", uppercaseID}, {"padded-id", paddedID}, {"second-blocker", secondBlocker},
+	{"second-blocker", secondBlocker},
 }
 
 // leakedSlots has a code path that forgets to release its slot of a semaphore, so the library keeps renewing it.
@@ -51,29 +50,6 @@ func crashLoop(s *stage) *truth {
 		}
 	})
 	return &truth{symptom: lost, cause: cause{mechanisms: []mechanism{expiry}, pods: []*pod{container}}}
-}
-
-// spellingOfID has a second program that writes the IDs in the same keys differently.
-func spellingOfID(s *stage, newID func(*stage) string, respell func(id string) string) *truth {
-	app, other, keys := s.program(2), s.program(1), s.keyspace(0)
-	keys.newID = newID
-	ids := []string{newID(s), newID(s), newID(s)}
-	work := func(p *pod, spell func(string) string) {
-		id := ids[s.between(0, len(ids)-1)]
-		if g := p.acquire(keys.prefix+spell(id), within(10*time.Second)); g != nil {
-			s.workOn(id, g.hold.key, p, s.typically(300*ms))
-			g.release()
-		}
-	}
-	s.arrivals(1.5, func() { work(app.pick(), strings.Clone) })
-	s.arrivalsInFault(0.5, func() { work(other.pick(), respell) })
-	return &truth{symptom: overlap, cause: cause{mechanisms: []mechanism{spelling}, programs: []*program{app, other}}}
-}
-
-func uppercaseID(s *stage) *truth { return spellingOfID(s, (*stage).uuid, strings.ToUpper) }
-
-func paddedID(s *stage) *truth {
-	return spellingOfID(s, (*stage).number, func(id string) string { return "0000" + id })
 }
 
 // secondBlocker has two programs that each block a key of one pattern. The second causes a third of the timeouts.

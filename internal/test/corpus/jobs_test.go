@@ -7,7 +7,6 @@ var jobTrials = []story{
 	{"failing-job", failingJob}, {"failing-host", failingHost}, {"killed-job", killedJob}, {"hung-job", hungJob},
 	{"blocked-job", blockedJob}, {"silent-host", silentHost}, {"forgotten-pause", forgottenPause},
 	{"wrong-schedule", mismatchedSchedule}, {"unlocked-overlap", unlockedOverlap},
-	{"job-with-two-keys", jobWithTwoKeys},
 }
 
 // jobPeriod is the time between two runs of these jobs.
@@ -151,20 +150,4 @@ func unlockedOverlap(s *stage) *truth {
 		host.watch(key, jobPeriod, s.about(work))
 	})
 	return &truth{symptom: overlap, cause: cause{mechanisms: []mechanism{overlapping}, keys: []string{key}}}
-}
-
-// jobWithTwoKeys has a host whose crontab gives the job another key, so both hosts run it.
-func jobWithTwoKeys(s *stage) *truth {
-	hosts, key, otherKey := s.programOn(machines, 2), s.key(), s.key()
-	hosts.cron(jobPeriod, func(host *pod, tick time.Time) {
-		if host == hosts.pods[0] || !s.isFaultyAt(tick) {
-			host.run(key, scheduled(jobPeriod), s.about(20*time.Second), 0)
-			return
-		}
-		t := unscheduled(0)
-		if host.run(otherKey, t, s.about(20*time.Second), 0) {
-			s.note(repeated, otherKey, host, tick, hosts.pods[0])
-		}
-	})
-	return &truth{symptom: repeated, cause: cause{keys: []string{key, otherKey}}}
 }

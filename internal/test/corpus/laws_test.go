@@ -117,7 +117,7 @@ func (o *outcome) wrongCause(r *row) string {
 		}
 	}
 	if r.Kind == "usage" && !r.Neutral && !o.wasUnprotected(r.span(o.readAt).widened(time.Minute)) {
-		return "it reports unprotected or repeated work, but the clients had none"
+		return "it reports unprotected work, but the clients had none"
 	}
 	if slices.ContainsFunc(about, func(t *truth) bool { return r.explains(&t.cause) }) {
 		return ""
@@ -179,7 +179,7 @@ func (o *outcome) hasHarm(during span, isWanted func(harm) bool) bool {
 }
 
 func (o *outcome) wasUnprotected(during span) bool {
-	return o.hasHarm(during, func(h harm) bool { return h.symptom == overlap || h.symptom == repeated })
+	return o.hasHarm(during, func(h harm) bool { return h.symptom == overlap })
 }
 
 func (o *outcome) involves(p *pod, during span) bool {

@@ -48,11 +48,6 @@ var (
 	forcedRelease = statedAs("a forced release", `by force|forced`)
 	leaseLength   = statedAs("the lease's length", `\d+ (s|min|seconds?|minutes?) lease|`+
 		`lease (of|was|changed|fell)|(long|short)\w* lease`)
-	lockNotUsed = statedAs("a lock that is no longer used", `never (acquired|requested|asked)|not used|`+
-		`no longer (acquire|request|use|ask)|`+
-		`stopped (acquiring|requesting|using|asking)|without (a|the|its) lock`)
-	spelling = statedAs("two spellings", `different key|spell`)
-	ranTwice = statedAs("a second run", `twice|extra run|ran again|second run|duplicate`)
 )
 
 // These describe a changed version or setting.

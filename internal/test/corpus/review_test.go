@@ -14,7 +14,7 @@ var reviewTrials = []story{
 }
 
 // reviewJobTrials has those with jobs.
-var reviewJobTrials = []story{{"stuck-start-time", stuckStartTime}, {"empty-runs", emptyRuns}, {"always-again", alwaysAgain}}
+var reviewJobTrials = []story{{"stuck-start-time", stuckStartTime}, {"empty-runs", emptyRuns}}
 
 // reaper is a script that releases every lock older than ten seconds, while the holders go on working.
 func reaper(s *stage) *truth {
@@ -135,17 +135,4 @@ func emptyRuns(s *stage) *truth {
 		host.run(key, scheduled(time.Minute), s.about(work), 0)
 	})
 	return &truth{symptom: missed, cause: cause{mechanisms: []mechanism{shorterHolds}, keys: []string{key}}}
-}
-
-// alwaysAgain has two hosts that both pass --again, so each of them runs the job.
-func alwaysAgain(s *stage) *truth {
-	hosts, key := s.programOn(machines, 2), s.key()
-	hosts.cron(time.Minute, func(host *pod, tick time.Time) {
-		t := scheduled(time.Minute)
-		t.options.Again = s.isFaultyAt(tick)
-		if host.run(key, t, s.about(5*time.Second), 0) && t.options.Again && host == hosts.pods[1] {
-			s.note(repeated, key, host, tick)
-		}
-	})
-	return &truth{symptom: repeated, cause: cause{mechanisms: []mechanism{ranTwice}, keys: []string{key}}}
 }

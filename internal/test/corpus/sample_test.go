@@ -14,7 +14,7 @@ const sampleSeed = 1
 // reported has the disturbances that have shown a fault in these stories.
 var reported = map[string]string{
 	"leaked-slots": "culprit-restart", "hung-job": "culprit-restart", "slow-dependency": "chance-timeouts",
-	"steady": "disk-stall", "standbys": "hand-over", "renamed-key": "long", "wrong-unit": "busy", "slow-pod": "deploy",
+	"steady": "disk-stall", "standbys": "hand-over", "wrong-unit": "busy", "slow-pod": "deploy",
 }
 
 // limits has the workloads that fall short for a reason that README.md gives, with the shortcomings that they may have.

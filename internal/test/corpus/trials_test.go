@@ -1,7 +1,6 @@
 package corpus
 
 import (
-	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/service"
@@ -13,7 +12,7 @@ var lockTrials = []story{
 	{"innocent-rollout", innocentRollout}, {"leaked-lock", leakedLock}, {"stuck-slots", stuckSlots},
 	{"became-exclusive", becameExclusive}, {"opposite-order", oppositeOrder}, {"frozen-holder", frozenHolder},
 	{"shorter-lease", shorterLease}, {"mass-expiry", massExpiry}, {"failing-version", failingVersion},
-	{"changed-key-form", changedKeyForm}, {"two-spellings", twoSpellings}, {"full-quota", fullQuota},
+	{"full-quota", fullQuota},
 	{"slow-disk", slowDiskOfServer}, {"outage", serverOutage},
 }
 
@@ -215,45 +214,6 @@ func failingVersion(s *stage) *truth {
 		p.holdOrFail(keys.pick(), within(5*time.Second), s.typically(100*ms), failures)
 	})
 	return &truth{symptom: failed, cause: cause{mechanisms: []mechanism{workFailed, rollout}}}
-}
-
-// changedKeyForm has a canary that puts another prefix on its keys, so it doesn't exclude the other pods.
-func changedKeyForm(s *stage) *truth {
-	app, keys, newPrefix := s.program(2), s.keyspace(4), s.key()
-	s.at(s.begin, func() {
-		app.nextVersion()
-		canary := app.add()
-		s.sleepUntil(s.finish)
-		app.retire(canary)
-	})
-	s.arrivals(2, func() {
-		p, subject := app.pick(), keys.pick()
-		key := subject
-		if p.isBad() {
-			key = newPrefix + ":" + strings.TrimPrefix(subject, keys.prefix)
-		}
-		if g := p.acquire(key, within(10*time.Second)); g != nil {
-			s.workOn(subject, key, p, s.typically(300*ms))
-			g.release()
-		}
-	})
-	return &truth{symptom: overlap, cause: cause{keys: []string{strings.Trim(keys.prefix, ":/"), newPrefix}}}
-}
-
-// twoSpellings has a second program that writes the same keys with a capital letter.
-func twoSpellings(s *stage) *truth {
-	app, other, keys := s.program(2), s.program(1), s.keyspace(3)
-	capitalized := func(key string) string { return strings.ToUpper(key[:1]) + key[1:] }
-	s.arrivals(1.5, func() { app.pick().hold(keys.pick(), within(10*time.Second), s.typically(300*ms)) })
-	s.arrivalsInFault(0.5, func() {
-		p, subject := other.pick(), keys.pick()
-		if g := p.acquire(capitalized(subject), within(10*time.Second)); g != nil {
-			s.workOn(subject, g.hold.key, p, s.typically(300*ms))
-			g.release()
-		}
-	})
-	word := strings.Trim(keys.prefix, ":/")
-	return &truth{symptom: overlap, cause: cause{keys: []string{word, capitalized(word)}}}
 }
 
 // fullQuota has a batch that uses up its namespace's locks, so another program is rejected.

@@ -18,7 +18,6 @@ const (
 	overlap   symptom = "overlaps"
 	failed    symptom = "errors"
 	missed    symptom = "missed work"
-	repeated  symptom = "repeated work"
 	slowCalls symptom = "slow calls"
 )
 

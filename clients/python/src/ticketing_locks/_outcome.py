@@ -49,8 +49,8 @@ def is_clean_exit(error: BaseException | None) -> bool:
 
 
 def is_error(error: BaseException | None) -> bool:
-    """Report whether a block ended with an error. Closing a generator early is a normal end."""
-    return not (error is None or isinstance(error, GeneratorExit) or is_clean_exit(error))
+    """Report whether a block ended with an error. A cancellation is none, and neither is closing a generator."""
+    return error is not None and ending_of(error).outcome != "interrupted"
 
 
 def ending_of(error: BaseException | None) -> Ending:

@@ -81,7 +81,8 @@ final class Grant {
     /** The outcome may be null. */
     Diagnosis diagnosisOfRelease(Outcome outcome) {
         TraceContext trace = Optional.ofNullable(Tracing.current()).orElse(claim.trace);
-        Ending ending = new Ending(hasThrown && outcome != Outcome.SUCCEEDED, gaveUp, returned, isInTime, lossCause);
+        boolean errored = hasThrown && outcome != Outcome.SUCCEEDED && outcome != Outcome.INTERRUPTED;
+        Ending ending = new Ending(errored, gaveUp, returned, isInTime, lossCause);
         return new Diagnosis(trace, null, ending);
     }
 
