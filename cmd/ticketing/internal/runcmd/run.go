@@ -160,8 +160,15 @@ func (r *runner) run(ctx context.Context) error {
 	return err
 }
 
-// processName returns the name under which operators see this run.
-func (r *runner) processName() string { return client.ProcessName(cmp.Or(r.program(), "run")) }
+// processName returns the name under which operators see this run. It has the script rather than its interpreter, or
+// all scripts of a host would pass for copies of one program.
+func (r *runner) processName() string {
+	program := r.program()
+	if program == "" {
+		return client.ProcessName("run")
+	}
+	return client.ProcessName(cmp.Or(label.Script(r.argv), program))
+}
 
 // program returns the file name of the command, or "" if its first word may contain a secret.
 func (r *runner) program() string {

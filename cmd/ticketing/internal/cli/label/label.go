@@ -63,6 +63,17 @@ func Program(word string) string {
 	return path.Base(word)
 }
 
+// Script returns the first script or program that a command runs through an interpreter, a shell or a launcher such as
+// env. It returns "" if the command does the work itself, or if that isn't certain.
+func Script(command []string) string {
+	first, _, _ := strings.Cut(Of(command), " ")
+	first = strings.TrimSuffix(first, ",")
+	if first == nameOf(command[0]) {
+		return ""
+	}
+	return first
+}
+
 // ofScript names the commands of a shell's script that do its work.
 func ofScript(text string, depth int) string {
 	var parts []string

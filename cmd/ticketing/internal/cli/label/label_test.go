@@ -70,6 +70,30 @@ func TestANoteReplacesTheLabelAndAChosenKeyNeedsNone(t *testing.T) {
 	}
 }
 
+func TestAScriptIsNamedInsteadOfWhatStartsIt(t *testing.T) {
+	for command, want := range map[string]string{
+		"python3|report.py|--password|hush":       "report.py",
+		"/usr/bin/python3.12|-u|/srv/order.py":    "order.py",
+		"python3|-m|shop.report|hush":             "shop.report",
+		"python3|manage.py|migrate":               "manage.py",
+		"bash|nightly.sh":                         "nightly.sh",
+		"sh|-c|cd /srv && ./export.sh; ./mail.sh": "export.sh",
+		"sh|-c|A=hush pg_dump shop >out":          "pg_dump",
+		"env|A=hush|nice|node|worker.js":          "worker.js",
+		"java|-jar|billing.jar":                   "billing.jar",
+
+		"python3|-c|hush":            "",
+		"python3|--new|hush.py|a.py": "",
+		"sh|-c|$hush":                "",
+		"curl|https://example.com":   "",
+		"./report.py|hush.py":        "",
+	} {
+		if got := Script(strings.Split(command, "|")); got != want {
+			t.Errorf("%s: got %q, want %q", command, got, want)
+		}
+	}
+}
+
 // A label that the protocol rejects would fail the acquire, and the job with it.
 func FuzzEachLabelCanBeSent(f *testing.F) {
 	for script := range unusual {
