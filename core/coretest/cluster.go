@@ -26,6 +26,7 @@ type Config struct {
 	Timers replica.Timers // the zero value means replica.DefaultTimers
 	Logger *slog.Logger   // nil disables logging
 
+	single     bool // its only node is a single server
 	quota      int  // of locks and of waiters for the keys with quotaPrefix; 0 for no namespace
 	clockSteps bool // the wall clocks of the nodes step during the faults
 	wildcards  bool // all nodes give the same address for themselves
@@ -80,6 +81,9 @@ func prepare(c Config) *Cluster {
 
 // found returns the nodes of a new cluster, which have not started yet.
 func (c *Cluster) found() (nodes []*Node) {
+	if c.config.single {
+		return []*Node{c.newNode(singleName, []replica.Member{{ID: singleName}})}
+	}
 	founders := make([]replica.Member, c.config.Nodes)
 	for i := range founders {
 		founders[i] = (&Node{Name: fmt.Sprintf("n%d", len(c.Nodes())+1+i)}).member()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
@@ -17,7 +18,7 @@ type Fault struct {
 const transferTimeout = 2 * time.Second
 
 // Faults are the faults of DefaultSimulation.
-var Faults = []Fault{
+var Faults = slices.Concat(localFaults, []Fault{
 	{"isolate", func(c *Cluster, n *Node, _ *rand.Rand) func() {
 		c.Isolate(n)
 		return c.Network.Heal
@@ -37,10 +38,6 @@ var Faults = []Fault{
 		}
 		return c.Network.Heal
 	}},
-	{"crash", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
-		n.Crash()
-		return n.Start
-	}},
 	{"crash all, starting with", func(c *Cluster, n *Node, _ *rand.Rand) func() {
 		n.Crash()
 		for _, other := range c.Nodes() {
@@ -52,30 +49,8 @@ var Faults = []Fault{
 			}
 		}
 	}},
-	{"slow disk of", func(_ *Cluster, n *Node, random *rand.Rand) func() {
-		n.Disk.Slow(time.Duration(1+random.IntN(150)) * time.Millisecond)
-		return func() { n.Disk.Slow(0) }
-	}},
 	{"very slow disk of the leader, or else of", slowLeader},
 	{"slow disks everywhere, and crash", slowDisks},
-	{"failing syncs of", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
-		n.Disk.FailSyncs(true)
-		return func() { n.Disk.FailSyncs(false) }
-	}},
-	{"long replay everywhere, starting with", longReplay},
-	{"power cut during a write, starting with", powerCut},
-	{"hanging disk of", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
-		n.Disk.Hang()
-		return n.Disk.Resume
-	}},
-	{"full disk of", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
-		n.Disk.SetFull(true)
-		return func() { n.Disk.SetFull(false) }
-	}},
-	{"pause", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
-		n.Pause()
-		return n.Resume
-	}},
 	{"transfer from", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
 		_ = n.TransferTo("", transferTimeout) // fails if the node is not the leader
 		return func() {}
@@ -104,6 +79,36 @@ var Faults = []Fault{
 			}
 		}
 		return c.Network.Heal
+	}},
+})
+
+// localFaults need no second node.
+var localFaults = []Fault{
+	{"crash", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
+		n.Crash()
+		return n.Start
+	}},
+	{"slow disk of", func(_ *Cluster, n *Node, random *rand.Rand) func() {
+		n.Disk.Slow(time.Duration(1+random.IntN(150)) * time.Millisecond)
+		return func() { n.Disk.Slow(0) }
+	}},
+	{"failing syncs of", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
+		n.Disk.FailSyncs(true)
+		return func() { n.Disk.FailSyncs(false) }
+	}},
+	{"long replay everywhere, starting with", longReplay},
+	{"power cut during a write, starting with", powerCut},
+	{"hanging disk of", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
+		n.Disk.Hang()
+		return n.Disk.Resume
+	}},
+	{"full disk of", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
+		n.Disk.SetFull(true)
+		return func() { n.Disk.SetFull(false) }
+	}},
+	{"pause", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
+		n.Pause()
+		return n.Resume
 	}},
 	{"compact all, and crash", func(c *Cluster, n *Node, _ *rand.Rand) func() {
 		n.Crash()

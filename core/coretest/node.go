@@ -105,6 +105,9 @@ func (n *Node) Start() {
 	o := n.options()
 	r.notes = o.Notes.(*watchedNotes)
 	o.Transport, o.Observer, o.WallClock, o.Ask = r.openTransport, observer{r}, r.readClock, r.ask
+	if o.Single {
+		o.Transport, o.Stores = nil, r.notingOpenings(o.Stores)
+	}
 	o.Marker, o.Alive = smallFile{r, &n.marker}, smallFile{r, &n.alive}
 	o.Fatal = func(err error) { n.cluster.wg.Go(func() { r.exit(err) }) }
 	made, err := replica.New(o)
@@ -115,6 +118,10 @@ func (n *Node) Start() {
 	r.service = service.New(proposer{made, r}, service.Config{Limits: service.DefaultLimits(), Clustered: true, WallClock: &n.clock})
 	r.service.SetNamespaces(n.cluster.config.namespaces())
 	n.run = r
+	if o.Single {
+		made.Start(namedService{r.service, n.clientAddr()})
+		return
+	}
 	made.Start(r.service)
 }
 
@@ -122,7 +129,7 @@ func (n *Node) Start() {
 func (n *Node) options() replica.Options {
 	notes := &watchedNotes{NoteStore: n.Disk.OpenNote(), node: n}
 	return replica.Options{
-		NodeID: n.Name, Members: *n.listed.Load(), Self: n.member(),
+		Single: n.cluster.config.single, NodeID: n.Name, Members: *n.listed.Load(), Self: n.member(),
 		Timers:      n.cluster.config.Timers,
 		Logger:      n.cluster.config.Logger.With("node", n.Name),
 		Stores:      func() (*replica.Stores, error) { return n.openStores(notes.run) },
@@ -151,7 +158,7 @@ func (n *Node) openStores(run int) (*replica.Stores, error) {
 	if s.Repair != nil {
 		n.cluster.Network.events.count("starts with a torn tail")
 	}
-	if !n.destroyed.Load() { // the rules know only the current cluster
+	if !n.destroyed.Load() && !n.cluster.config.single { // the rules know only the current cluster, and its vote requests
 		n.cluster.Network.rules.opened(n.claimedAddr(), s.Stable)
 	}
 	return s, nil
@@ -164,8 +171,12 @@ func (r *run) openTransport(g replica.Guard) (replica.Transport, error) {
 	if r.dead.Load() {
 		return nil, errCrashed
 	}
-	r.opening.Store(&opening{note: r.notes.current.Load(), voters: r.node.Disk.voters()})
+	r.noteOpening()
 	return candidate{r.node.cluster.Network.join(r.node.raftAddr(), r.node.claimedAddr(), g, r.replica.Introduction), r}, nil
+}
+
+func (r *run) noteOpening() {
+	r.opening.Store(&opening{note: r.notes.current.Load(), voters: r.node.Disk.voters()})
 }
 
 // claimedAddr returns the address that the node gives for itself. One that is not in its own list of members knows

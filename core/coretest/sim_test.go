@@ -38,6 +38,13 @@ func TestSimulations(t *testing.T) {
 	}
 }
 
+func TestSimulationsOfASingleServer(t *testing.T) {
+	seed := envNumber(t, "SEED", 1)
+	for i := range envNumber(t, "SINGLE_RUNS", defaultRuns) {
+		t.Run(strconv.FormatUint(seed+i, 10), func(t *testing.T) { simulate(t, singleSimulation(seed+i), map[string]int{}) })
+	}
+}
+
 func simulate(t *testing.T, s Simulation, total map[string]int) {
 	var r Result
 	logs := logTo(t, &s.Config)
@@ -50,6 +57,9 @@ func simulate(t *testing.T, s Simulation, total map[string]int) {
 		total[what] += n
 	}
 	total["simulations"]++
+	if s.single {
+		total["simulations of a single server"]++
+	}
 	total["scheduled faults"] += len(r.Faults)
 	count := r.Cluster.History.Count()
 	total["grants"] += count[Granted]

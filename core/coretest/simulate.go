@@ -42,8 +42,15 @@ const (
 	timeoutSlack = 25 * time.Second
 )
 
-// DefaultSimulation returns a simulation of three or five nodes, depending on the seed.
+// DefaultSimulation returns a simulation of three or five nodes, or of a single server, depending on the seed.
 func DefaultSimulation(seed uint64) Simulation {
+	if seed%23 >= 19 {
+		return singleSimulation(seed)
+	}
+	return clusterSimulation(seed)
+}
+
+func clusterSimulation(seed uint64) Simulation {
 	faults := Faults
 	if seed/2%4 == 0 {
 		faults = slices.Concat(faults, tailFaults)
@@ -194,6 +201,9 @@ func (s Simulation) disturb(c *Cluster, random *rand.Rand) (faults []string, err
 		schedules.Go(func() { c.tearAfterQuiet(ctx, periods, log) })
 	}
 	procedures := pick(random, [][]procedure{nil, nil, {replacement}, {replacement, recovery, recovery, restore, restore}, mistakes, upheavals})
+	if s.single {
+		procedures = nil
+	}
 	o := &operator{c, split(), time.Now().Add(s.Length + healTimeout)}
 	operating.Go(func() {
 		if s.upgrades {

@@ -51,7 +51,7 @@ type Member struct {
 // Options configures a Replica.
 type Options struct {
 	// Single makes a durable single server: a cluster that never has another member. It
-	// needs DataDir, and ignores NodeID, Members, Self, Link, Ask and raft's Timers.
+	// needs DataDir, and ignores NodeID, Members, Self, Link, Ask and the Timers of elections.
 	Single  bool
 	NodeID  string
 	DataDir string

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -32,9 +33,8 @@ func (o *Options) asSingle() {
 	o.NodeID = singleID
 	o.Self = Member{ID: singleID, Raft: singleAddress}
 	o.Members = []Member{o.Self}
-	grace := o.Timers.Grace
-	o.Timers = DefaultTimers()
-	o.Timers.Grace = grace
+	o.Timers.SnapshotInterval = cmp.Or(o.Timers.SnapshotInterval, DefaultTimers().SnapshotInterval)
+	o.Timers.SnapshotThreshold = cmp.Or(o.Timers.SnapshotThreshold, DefaultTimers().SnapshotThreshold)
 	o.Timers.Heartbeat, o.Timers.Election, o.Timers.LeaderLease = singleTimeout, singleTimeout, singleTimeout
 }
 
