@@ -45,6 +45,9 @@ func (r *Replica) awaitNewestState(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if r.opts.Single { // it has no successor, and applies each entry before it acknowledges it
+		return nil
+	}
 	if err := await(ctx, ri.raft.Barrier(enqueueTimeout)); err != nil {
 		return fmt.Errorf("save snapshot: %w", err)
 	}

@@ -184,7 +184,7 @@ func (s *site) snapshot(i int, trailing uint64) {
 	s.must(err)
 	c := ri.raft.ReloadableConfig()
 	c.TrailingLogs = trailing
-	s.must(ri.raft.ReloadConfig(c), ri.raft.Snapshot().Error())
+	s.must(ri.raft.ReloadConfig(c), ri.snapshot())
 }
 
 // safe checks that no held key is granted again and no token falls. It reports a grace period.

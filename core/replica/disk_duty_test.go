@@ -138,7 +138,7 @@ func TestANodeNeverContinuesFromAReplacedEntry(t *testing.T) {
 		s.snapshot(0, 100)
 		inSnapshot := ri.raft.AppliedIndex()
 		s.hold(1)
-		applied := ri.raft.AppliedIndex()
+		_, _, applied := ri.indexes()
 		for _, c := range []struct {
 			index uint64
 			want  error

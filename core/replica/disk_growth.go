@@ -86,16 +86,23 @@ func (g *growth) oldestToKeep() (index uint64, ok bool) {
 	return g.steps[0], true
 }
 
-// boundLog is the loop that makes raft take snapshots and shorten the log, by size.
+// boundLog is the loop that makes raft take snapshots and shorten the log, by size. On a single server, it
+// also lets raft catch up, and counts the entries, because raft's own timer would rarely find it caught up.
 func (ri *raftInstance) boundLog() {
 	growth, timers := &ri.fsm.growth, ri.r.opts.Timers
 	check := time.NewTicker(timers.SnapshotInterval)
 	defer check.Stop()
 	grown := growth.grown
 	for {
+		hasManyEntries := false
 		select {
+		case <-ri.direct.due:
+			_ = ri.catchUpRaft() // an error ends the raft instance
+			continue
 		case <-grown:
 		case <-check.C:
+			_, _, applied := ri.indexes()
+			hasManyEntries = ri.r.opts.Single && applied >= ri.raft.SnapshotIndex()+timers.SnapshotThreshold
 		case <-ri.stop:
 			return
 		}
@@ -106,11 +113,16 @@ func (ri *raftInstance) boundLog() {
 				c.TrailingLogs = min(fitting, cmp.Or(timers.TrailingLogs, trailingLogs))
 			})
 		}
-		if !growth.snapshotDue() {
+		if !growth.snapshotDue() && !hasManyEntries {
 			continue
 		}
-		if err := ri.raft.Snapshot().Error(); err != nil { // snapshotStored has logged it
+		if err := ri.snapshot(); err != nil { // snapshotStored has logged it
 			grown = nil // try again only after the interval
 		}
 	}
+}
+
+// snapshot makes raft take a snapshot, and shorten the log.
+func (ri *raftInstance) snapshot() error {
+	return ri.throughRaft(func() raft.Future { return ri.raft.Snapshot() })
 }

@@ -273,7 +273,10 @@ func (ri *raftInstance) mendTail(term uint64) error {
 // they can replace entries that it has applied. The next instance then builds the state anew, unless a
 // snapshot has them too.
 func (ri *raftInstance) checkReplaced(index uint64) error {
-	if !ri.started() || index > ri.raft.AppliedIndex() {
+	if !ri.started() {
+		return nil
+	}
+	if _, _, applied := ri.indexes(); index > applied {
 		return nil
 	}
 	list, err := ri.stores.Snapshots.List()

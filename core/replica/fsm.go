@@ -14,14 +14,15 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// fsm applies committed entries to the machine. Raft calls it from one goroutine. Others
-// read the machine with view.
+// fsm applies committed entries to the machine. One goroutine calls it at a time: raft's, or that of a direct
+// commit. Others read the machine with view.
 type fsm struct {
 	observer Observer
 	broken   func(error)              // called if this node can't apply an entry or a snapshot
 	changed  func()                   // called when a member, the identity, the skipped tokens or restoring may have changed
 	learned  func(lock.Lineage) error // stores a new lineage; may be nil
 	batched  func(*lock.Machine)      // called after each batch, before its responses and without a lock; may be nil
+	isAhead  func() bool              // see directLog.isAhead; may be nil
 	hints    *hints
 	longest  *longestLease
 	progress *atomic.Uint64 // see Replica.progress
@@ -172,6 +173,9 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	defer f.mu.RUnlock()
 	if f.failed != nil {
 		return nil, f.failed
+	}
+	if f.isAhead != nil && f.isAhead() { // raft would give the snapshot too low an index
+		return nil, raft.ErrNothingNewToSnapshot
 	}
 	// A snapshot would lack the staged parts, or the cause of the grace period.
 	if f.machine.Restoring() || f.machine.GraceCauses()&lock.AfterCrash != 0 {

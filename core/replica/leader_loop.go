@@ -229,7 +229,8 @@ var errLeadershipChanged = fmt.Errorf("%w any more", ErrNotLeader)
 func (ri *raftInstance) barrier() error {
 	defer ri.watch(func() {})()
 	const noTimeout = 0 // raft accepts nothing during a replay
-	if err := ri.raft.Barrier(noTimeout).Error(); err != nil {
+	err := ri.throughRaft(func() raft.Future { return ri.raft.Barrier(noTimeout) })
+	if err != nil {
 		return fmt.Errorf("wait for committed entries: %w", err)
 	}
 	return nil

@@ -250,7 +250,8 @@ func (ri *raftInstance) keepAlive() {
 	check := wakeup.NewTicker(aliveCheck)
 	defer check.Stop()
 	for hadFailed := false; ; {
-		term, applied := ri.raft.CurrentTerm(), ri.raft.AppliedIndex()
+		term := ri.raft.CurrentTerm()
+		_, _, applied := ri.indexes()
 		r.alive.update(func(a *aliveRecord) { a.Term, a.Applied = term, cmp.Or(applied, a.Applied) })
 		err := r.storeAlive(true)
 		if !hadFailed {

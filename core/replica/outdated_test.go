@@ -114,7 +114,7 @@ func TestOnlyOldDataAfterACrashGetsAGracePeriod(t *testing.T) {
 			withAgingServer(t, func(s *agingServer) {
 				if !c.isUnused {
 					s.order(lock.KindRelease, s.order(lock.KindGrant, 0).Token)
-					noError(t, s.instance.raft.Snapshot().Error()) // so that a replay doesn't show the lease
+					noError(t, s.instance.snapshot()) // so that a replay doesn't show the lease
 				}
 				time.Sleep(c.idle + 2*aliveCheck)
 				if c.isClean {
@@ -165,7 +165,7 @@ func TestRestartsDoNotShortenTheGracePeriodAfterACrash(t *testing.T) {
 		token := s.beginGrace()
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
-		if s.instance.raft.Snapshot().Error() == nil {
+		if s.instance.snapshot() == nil {
 			t.Error("took a snapshot, which lacks the cause of the grace period")
 		}
 		s.crash()

@@ -75,7 +75,17 @@ func (r *Replica) Propose(e *lock.Entry) (*lock.Outcome, bool) {
 	case p.kick <- struct{}{}:
 	default:
 	}
+	if r.opts.Poller != nil {
+		r.opts.Poller.Wake()
+	}
 	return nil, false
+}
+
+// hasNext reports whether an entry is waiting for the proposing loop.
+func (p *proposing) hasNext() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.next != nil
 }
 
 // take returns the next entry and marks it as in flight. It returns nil if there is none
@@ -151,24 +161,29 @@ func (ri *raftInstance) propose() {
 	steps := time.NewTicker(stepInterval) // aligned with the clock, it would delay the jobs that start on the minute
 	defer steps.Stop()
 	for {
-		select {
-		case <-p.kick:
-		case <-steps.C:
-			ri.stepBetweenGrants()
-		case <-ri.stop:
-			return
-		}
-		for next := p.take(); next != nil; next = p.take() {
+		next := p.take()
+		switch {
+		case next != nil:
 			ri.commit(next)
+		case !ri.linger():
+			ri.setPolling(false)
 			select {
-			case <-ri.stop: // the next instance proposes the rest
-				return
+			case <-p.kick:
 			case <-steps.C:
 				ri.stepBetweenGrants()
-			default:
+			case <-ri.stop:
 			}
 		}
-		ri.setPolling(false)
+		select {
+		case <-ri.stop: // the next instance proposes the rest
+			return
+		default:
+		}
+		select {
+		case <-steps.C:
+			ri.stepBetweenGrants()
+		default:
+		}
 	}
 }
 
@@ -181,7 +196,7 @@ func (ri *raftInstance) commit(next *proposal) {
 	}
 	start := time.Now()
 	p, service := &ri.r.proposing, ri.r.service
-	out, err := ri.apply(next.data, func() { p.settle(next, service.Lost) })
+	out, err := ri.applyProposal(next.data, func() { p.settle(next, service.Lost) })
 	switch {
 	case err == nil:
 		next.hideStep(out)
@@ -222,17 +237,39 @@ func (ri *raftInstance) sleep(d time.Duration) {
 	}
 }
 
+// applyProposal is like apply, but a single server commits the entry directly if it can.
+func (ri *raftInstance) applyProposal(data []byte, late func()) (*lock.Outcome, error) {
+	defer ri.watch(late)()
+	response := ri.commitDirectly(data)
+	if response == nil {
+		response = ri.commitThroughRaft(data)
+	}
+	return splitResponse(response)
+}
+
 // apply commits an encoded entry and returns its outcome on this node. After
 // outcomeTimeout, it calls late.
 func (ri *raftInstance) apply(data []byte, late func()) (*lock.Outcome, error) {
 	defer ri.watch(late)()
-	f := ri.raft.Apply(data, enqueueTimeout)
-	err := f.Error()
+	return splitResponse(ri.commitThroughRaft(data))
+}
+
+// commitThroughRaft returns what fsm.Apply returns for an entry, or raft's error.
+func (ri *raftInstance) commitThroughRaft(data []byte) (response any) {
+	var applied raft.ApplyFuture
+	err := ri.throughRaft(func() raft.Future {
+		applied = ri.raft.Apply(data, enqueueTimeout)
+		return applied
+	})
 	ri.countEnqueueTimeout(err)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	switch response := f.Response().(type) {
+	return applied.Response()
+}
+
+func splitResponse(response any) (*lock.Outcome, error) {
+	switch response := response.(type) {
 	case *lock.Outcome:
 		return response, nil
 	case error:

@@ -24,12 +24,16 @@ const (
 	// minPolled is how many polled connections an entry must answer before the loop reads requests itself. Fewer
 	// cause few wake-ups, and a connection with many callers is better read during the commit.
 	minPolled = 4
+	// maxTakeOver is how long input waits if the loop has the poller and is slow, for example because a disk hangs.
+	maxTakeOver = 2 * time.Millisecond
 )
 
 // Poller lets the proposing loop read requests between two commits. *rawsocket.Poller implements and documents it.
 type Poller interface {
-	TakeOver()
+	TakeOver(limit time.Duration)
 	Poll()
+	Wait(limit time.Duration, isDue func() bool) bool
+	Wake()
 	HandBack()
 }
 
@@ -43,7 +47,9 @@ type Polled interface{ Polled() bool }
 func (ri *raftInstance) answer(conns []flusher, commands int, start time.Time) {
 	queued := ri.r.service.QueuedCommands
 	enough := queued() + commands
-	ri.setPolling(hasManyPolled(conns))
+	polled := countPolled(conns)
+	hasFewCallersEach := polled > 0 && commands <= 2*len(conns)
+	ri.setPolling(polled == minPolled || ri.lingers && hasFewCallersEach)
 	nextIsDue := ri.replies.send(conns, commands, time.Since(start), queued)
 	hasOtherCallers := commands > 1
 	switch {
@@ -54,17 +60,17 @@ func (ri *raftInstance) answer(conns []flusher, commands int, start time.Time) {
 	}
 }
 
-func hasManyPolled(conns []flusher) bool {
-	found := 0
+// countPolled returns how many of the connections the poller reads, but at most minPolled.
+func countPolled(conns []flusher) (found int) {
 	for _, c := range conns {
 		if p, ok := c.(Polled); ok && p.Polled() {
 			found++
 		}
 		if found == minPolled {
-			return true
+			break
 		}
 	}
-	return false
+	return found
 }
 
 // setPolling decides who reads the next requests: the proposing loop, or the poller in the background. The loop must
@@ -74,8 +80,10 @@ func (ri *raftInstance) setPolling(byLoop bool) {
 	switch {
 	case poller == nil:
 		return
+	case byLoop && ri.lingers:
+		poller.TakeOver(lingerTakeOver)
 	case byLoop:
-		poller.TakeOver()
+		poller.TakeOver(maxTakeOver)
 	case ri.polling:
 		poller.HandBack()
 	}
@@ -102,10 +110,11 @@ func (ri *raftInstance) gather(enough int, took time.Duration) {
 	if ri.polling { // the loop reads most requests itself, and its naps let other goroutines run
 		yields = 0
 	}
+	waitsInPoller := ri.polling && ri.lingers
 	gathered := 0
 	last := start // when the last request arrived
 	for i := range yields + gatherNaps {
-		if ri.polling {
+		if ri.polling && (i == 0 || !waitsInPoller) {
 			ri.r.opts.Poller.Poll()
 		}
 		now := time.Now()
@@ -116,6 +125,8 @@ func (ri *raftInstance) gather(enough int, took time.Duration) {
 			return
 		}
 		switch {
+		case waitsInPoller:
+			ri.awaitInput(min(gap-now.Sub(last), most-now.Sub(start), lingerTime))
 		case i < yields:
 			runtime.Gosched()
 		case most > gatherMax: // a timer is punctual enough, and needs no thread

@@ -16,9 +16,10 @@ type callers struct {
 
 func (c *callers) record(event string) { c.events = slices.Compact(append(c.events, event)) }
 
-func (c *callers) QueuedCommands() int { return c.queued }
-func (c *callers) TakeOver()           { c.record("take over") }
-func (c *callers) HandBack()           { c.record("hand back") }
+func (c *callers) QueuedCommands() int    { return c.queued }
+func (c *callers) TakeOver(time.Duration) { c.record("take over") }
+func (c *callers) Wake()                  {}
+func (c *callers) HandBack()              { c.record("hand back") }
 
 func (c *callers) Poll() {
 	c.record("poll")
@@ -26,6 +27,18 @@ func (c *callers) Poll() {
 		c.waiting--
 		c.queued++
 	}
+}
+
+func (c *callers) Wait(limit time.Duration, _ func() bool) bool {
+	hasInput := c.waiting > 0
+	if hasInput {
+		c.waiting--
+		c.queued++
+	} else {
+		time.Sleep(limit)
+	}
+	c.record("wait")
+	return hasInput
 }
 
 // caller is a connection whose client sends its next request as soon as it has a reply.
@@ -71,6 +84,32 @@ func TestLoopReadsTheRequestsOfManyCallersItself(t *testing.T) {
 				c.instance().answer(c.connections(test.conns, test.polled), test.commands, aWhileAgo())
 				if !slices.Equal(c.events, test.want) || c.queued != test.queued {
 					t.Errorf("got %q and %d commands, want %q and %d", c.events, c.queued, test.want, test.queued)
+				}
+			})
+		})
+	}
+}
+
+func TestASingleServerWaitsInThePollerUnlessAConnectionHasManyCallers(t *testing.T) {
+	for _, test := range []struct {
+		name            string
+		conns, commands int
+		polled          bool
+		want            []string
+	}{
+		{"one caller", 1, 1, true, []string{"take over", "reply", "poll", "take over", "wait"}},
+		{"two callers", 2, 2, true, []string{"take over", "reply", "poll", "take over", "wait", "take over", "wait"}},
+		{"many callers on one connection", 1, 32, true, []string{"reply"}},
+		{"a connection outside the poller", 1, 1, false, []string{"reply"}},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := new(callers)
+				ri := c.instance()
+				ri.lingers = true
+				ri.answer(c.connections(test.conns, test.polled), test.commands, aWhileAgo())
+				if ri.linger() || !slices.Equal(c.events, test.want) {
+					t.Errorf("got %q, want %q and no more input", c.events, test.want)
 				}
 			})
 		})

@@ -40,6 +40,7 @@ type raftInstance struct {
 	r          *Replica
 	stores     *Stores
 	log        *parallelLog
+	direct     *directLog
 	transport  Transport
 	raft       *raftfix.Raft
 	began      time.Time // when raft started
@@ -50,6 +51,8 @@ type raftInstance struct {
 	pace       pace
 	replies    replies       // of the proposing loop
 	polling    bool          // the proposing loop has taken over Options.Poller; only that loop uses it
+	lingers    bool          // see Options.mayLinger
+	yielded    time.Time     // when the proposing loop last ended its time slice
 	lastGrant  clockReading  // of the proposing loop
 	tasks      chan func()   // run by the leading loop
 	stop       chan struct{} // closed when the raft instance must end
@@ -99,7 +102,7 @@ func (r *Replica) runInstance() error {
 	ri := &raftInstance{
 		r: r, leadership: leadership{changed: make(chan struct{}, 1)},
 		tasks: make(chan func()), stop: make(chan struct{}), ready: make(chan struct{}), down: make(chan struct{}),
-		looked: make(chan struct{}),
+		looked: make(chan struct{}), lingers: r.opts.mayLinger(),
 	}
 	go func() {
 		select {
@@ -191,8 +194,9 @@ func (ri *raftInstance) open() error {
 	if err != nil {
 		return err // can't happen
 	}
+	ri.direct = &directLog{LogStore: recent, fail: ri.fail, due: make(chan struct{}, 1)}
 	ri.log = &parallelLog{
-		LogStore: recent, leads: ri.leadsOthers, stalled: func() { ri.fail(errStalled) }, stop: ri.stop,
+		LogStore: ri.direct, leads: ri.leadsOthers, stalled: func() { ri.fail(errStalled) }, stop: ri.stop,
 		race: writeRace{proven: make(chan struct{}, 1)},
 	}
 	if ri.transport, err = ri.openTransport(ri); err != nil {
@@ -200,7 +204,7 @@ func (ri *raftInstance) open() error {
 	}
 	ri.fsm = newFSM(r.opts.Observer, ri.fail, ri.leadership.poke)
 	ri.fsm.hints, ri.fsm.progress, ri.fsm.learned = &r.hints, &r.progress, r.learnLineage
-	ri.fsm.batched, ri.fsm.longest = ri.recordReached, &r.alive.longest
+	ri.fsm.batched, ri.fsm.longest, ri.fsm.isAhead = ri.recordReached, &r.alive.longest, ri.direct.isAhead
 	notify := make(chan bool)
 	cfg := r.raftConfig()
 	cfg.NotifyCh = notify
@@ -341,6 +345,7 @@ func (ri *raftInstance) close() error {
 		defer close(ri.down)
 		shutdownErr = ri.raft.Shutdown().Error()
 		ri.log.finish()
+		ri.direct.pause()
 	}()
 	if late := ri.awaitShutdown(start); late != nil {
 		return errors.Join(err, late) // leave the stores open: raft may be writing

@@ -96,7 +96,7 @@ func (n *meshNode) takeSnapshot() error {
 	if err != nil {
 		return err
 	}
-	return ri.raft.Snapshot().Error()
+	return ri.snapshot()
 }
 
 func TestRepeatedRecoverSkipsTokensOnce(t *testing.T) {

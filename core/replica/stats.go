@@ -58,7 +58,8 @@ func (r *Replica) Stats() Stats {
 func (ri *raftInstance) count(st *Stats) {
 	_, leader := ri.raft.LeaderWithID()
 	st.HasLeader = leader != ""
-	st.Term, st.Last, st.Commit, st.Applied = ri.raft.CurrentTerm(), ri.raft.LastIndex(), ri.raft.CommitIndex(), ri.raft.AppliedIndex()
+	st.Term = ri.raft.CurrentTerm()
+	st.Last, st.Commit, st.Applied = ri.indexes()
 	st.State = roles[ri.raft.State()]
 	st.Serving = st.State == Leader && ri.r.serving.Load()
 	st.HeardLeader = ri.raft.LastContact()

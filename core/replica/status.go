@@ -211,7 +211,8 @@ func (r *Replica) Status() Status {
 
 func (ri *raftInstance) describe(st *Status) {
 	st.Configuration = configurationDigest(ri.servers()) // first, so that LastTerm is at least as new
-	st.Term, st.Last, st.Commit, st.Applied = ri.raft.CurrentTerm(), ri.raft.LastIndex(), ri.raft.CommitIndex(), ri.raft.AppliedIndex()
+	st.Term = ri.raft.CurrentTerm()
+	st.Last, st.Commit, st.Applied = ri.indexes()
 	st.LastTerm = ri.raft.LastTerm()
 	st.Unreachable, st.AgreesToMove = ri.unreachable(), ri.r.moving.agrees.Load()
 	st.SlowVote = ri.pace.isWritingSlowly()

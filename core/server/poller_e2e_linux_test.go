@@ -65,7 +65,7 @@ func takeOver(t *testing.T, p *rawsocket.Poller) *atomic.Int64 {
 	var loop sync.WaitGroup
 	loop.Go(func() {
 		for !stop.Load() {
-			p.TakeOver()
+			p.TakeOver(2 * time.Millisecond)
 			p.Poll()
 			polls.Add(1)
 			time.Sleep(50 * time.Microsecond)

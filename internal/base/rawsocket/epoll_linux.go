@@ -1,6 +1,7 @@
 package rawsocket
 
 import (
+	"encoding/binary"
 	"errors"
 	"net"
 	"os"
@@ -14,6 +15,7 @@ import (
 // system call cuts all sockets off from Go's poller.
 type epoll struct {
 	inner, gate int
+	bell        int // an eventfd that ends await
 	gateFile    *os.File
 }
 
@@ -27,11 +29,12 @@ func newEpoll() (*epoll, error) {
 		unix.Close(inner)
 		return nil, os.NewSyscallError("epoll_create1", err)
 	}
+	bell, errBell := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
 	errAdd := unix.EpollCtl(gate, unix.EPOLL_CTL_ADD, inner, &unix.EpollEvent{Events: unix.EPOLLIN})
 	errMode := unix.SetNonblock(gate, true) // Go's poller takes only such files
-	e := &epoll{inner: inner, gate: gate, gateFile: os.NewFile(uintptr(gate), "epoll")}
+	e := &epoll{inner: inner, gate: gate, bell: bell, gateFile: os.NewFile(uintptr(gate), "epoll")}
 	errWatch := e.gateFile.SetDeadline(time.Time{}) // fails unless it has taken the file
-	if err := errors.Join(errAdd, errMode, errWatch); err != nil {
+	if err := errors.Join(errBell, errAdd, errMode, errWatch); err != nil {
 		e.close()
 		return nil, err
 	}
@@ -42,6 +45,7 @@ func newEpoll() (*epoll, error) {
 func (e *epoll) close() {
 	e.gateFile.Close()
 	unix.Close(e.inner)
+	unix.Close(e.bell)
 }
 
 // watchGate calls poll after each new event while the gate is open. It returns when e is closed.
@@ -97,6 +101,22 @@ func (e *epoll) collect(events []event) int {
 		}
 	}
 }
+
+// await blocks its thread until there is an event to collect, or the bell has rung. It returns false after the limit.
+// It uses ppoll, because epoll_wait counts in milliseconds, and epoll_pwait2 needs Linux 5.11.
+func (e *epoll) await(limit time.Duration) bool {
+	watched := [...]unix.PollFd{{Fd: int32(e.inner), Events: unix.POLLIN}, {Fd: int32(e.bell), Events: unix.POLLIN}}
+	timeout := unix.NsecToTimespec(int64(limit))
+	ready, err := unix.Ppoll(watched[:], &timeout, nil)
+	if watched[1].Revents != 0 {
+		var rings [8]byte
+		unix.Read(e.bell, rings[:])
+	}
+	return ready > 0 || err == unix.EINTR
+}
+
+// ring ends the current or the next await.
+func (e *epoll) ring() { unix.Write(e.bell, binary.NativeEndian.AppendUint64(nil, 1)) }
 
 type event = unix.EpollEvent
 

@@ -4,16 +4,12 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
-const (
-	// maxTakeOver is how long a caller of TakeOver has the sockets to itself. If it is slow, for example because a
-	// disk hangs, their input waits for this long.
-	maxTakeOver = 2 * time.Millisecond
-	// maxEvents is how many sockets one poll serves.
-	maxEvents = 128
-)
+// maxEvents is how many sockets one poll serves.
+const maxEvents = 128
 
 // Poller waits for the input of many sockets, and runs their readers in the goroutine that polls. So input wakes no
 // goroutine and no thread for each socket.
@@ -25,7 +21,9 @@ const (
 // earlier events, so the timer's function polls for those.
 type Poller struct {
 	background sync.WaitGroup
-	timer      *time.Timer // calls resume
+	timer      *time.Timer  // calls resume
+	waits      sync.RWMutex // Wait has a read lock, which keeps epoll open
+	waiting    atomic.Int32 // calls of Wait that are blocked, or about to block
 
 	mu        sync.RWMutex // a read lock keeps epoll open
 	epoll     *epoll
@@ -40,18 +38,20 @@ func NewPoller() (*Poller, error) {
 		return nil, err
 	}
 	p := &Poller{epoll: e, sockets: make(map[int32]*Polled)}
-	p.timer = time.AfterFunc(maxTakeOver, p.resume)
+	p.timer = time.AfterFunc(0, p.resume)
 	p.background.Go(func() { e.watchGate(p.pollInBackground) })
 	return p, nil
 }
 
-// Close stops the Poller. Its sockets stay open, but notice no further input.
+// Close stops the Poller, after any running Wait. Its sockets stay open, but notice no further input.
 func (p *Poller) Close() {
+	p.waits.Lock()
 	p.mu.Lock()
 	wasOpen := p.sockets != nil
 	p.sockets = nil
 	p.timer.Stop()
 	p.mu.Unlock()
+	p.waits.Unlock()
 	if wasOpen {
 		p.epoll.close()
 		p.background.Wait()
@@ -98,8 +98,8 @@ func (p *Poller) remove(fd int32) {
 	}
 }
 
-// TakeOver stops the polling in the background until HandBack, but at most for maxTakeOver. Call it again to extend that.
-func (p *Poller) TakeOver() {
+// TakeOver stops the polling in the background until HandBack, but at most for limit. Call it again to extend that.
+func (p *Poller) TakeOver(limit time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.sockets == nil {
@@ -109,7 +109,7 @@ func (p *Poller) TakeOver() {
 		p.takenOver = true
 		p.epoll.setGate(false)
 	}
-	p.timer.Reset(maxTakeOver)
+	p.timer.Reset(limit)
 }
 
 // HandBack lets the polling in the background continue.
@@ -147,6 +147,39 @@ func (p *Poller) isTakenOver() bool {
 
 // Poll runs the readers of up to maxEvents sockets that have input, each for one read. It doesn't wait for input.
 func (p *Poller) Poll() { p.poll() }
+
+// Wait is like Poll, but first blocks its thread until there is input, for at most limit. It doesn't block if isDue
+// reports other work, and whoever makes isDue true must call Wake afterward. Wait returns false if the time ran out.
+func (p *Poller) Wait(limit time.Duration, isDue func() bool) bool {
+	hasNews := p.await(limit, isDue)
+	if hasNews {
+		p.poll()
+	}
+	return hasNews
+}
+
+func (p *Poller) await(limit time.Duration, isDue func() bool) (hasNews bool) {
+	p.waits.RLock()
+	defer p.waits.RUnlock()
+	if p.sockets == nil { // only Close changes that
+		return false
+	}
+	p.waiting.Add(1)
+	defer p.waiting.Add(-1)
+	return isDue() || p.epoll.await(limit)
+}
+
+// Wake ends a Wait.
+func (p *Poller) Wake() {
+	if p.waiting.Load() == 0 {
+		return
+	}
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	if p.sockets != nil {
+		p.epoll.ring()
+	}
+}
 
 // poll is Poll, and returns the number of events.
 func (p *Poller) poll() int {

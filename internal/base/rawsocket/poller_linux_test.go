@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -17,6 +18,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
+
+const maxTakeOver = 2 * time.Millisecond
 
 func TestReaderBlocksWithoutHoldingUpOthers(t *testing.T) {
 	for name, read := range map[string]func(s *Polled){
@@ -69,7 +72,7 @@ func TestInputIsServedAfterATakeOverWithoutHandBack(t *testing.T) {
 	s, far := adopt(t, p)
 	startEcho(s)
 	for range 20 {
-		p.TakeOver()
+		p.TakeOver(maxTakeOver)
 		send(t, far, "during")
 		expect(t, far, "during")
 		send(t, far, "after")
@@ -135,7 +138,7 @@ func TestNoInputIsLostWhileThePollingMoves(t *testing.T) {
 			for range 2000 {
 				switch random.IntN(8) {
 				case 0, 1:
-					p.TakeOver()
+					p.TakeOver(maxTakeOver)
 				case 2, 3:
 					pollOnce(p)
 				case 4:
@@ -195,15 +198,60 @@ func TestRejectedConnectionStaysUsable(t *testing.T) {
 	expect(t, near, "x")
 }
 
+func never() bool { return false }
+
+func TestWaitReadsTheInputThatEndsIt(t *testing.T) {
+	p := startPoller(t)
+	keepTakenOver(p)
+	s, far := adopt(t, p)
+	inPoller := make(chan bool, 1)
+	s.Start(func() {
+		s.ReadInPoller(make([]byte, 8))
+		inPoller <- s.InPoller()
+	})
+	awaitParked(t, s)
+	for p.Wait(time.Microsecond, never) { // a new socket is writable
+	}
+	send(t, far, "x")
+	for len(inPoller) == 0 {
+		if !p.Wait(testenv.Patience, never) {
+			t.Fatal("the input didn't end the wait")
+		}
+	}
+	if !<-inPoller {
+		t.Error("another goroutine has read the input")
+	}
+}
+
+func TestWaitMissesNoWork(t *testing.T) {
+	p := startPoller(t)
+	for range 1000 {
+		var isDue atomic.Bool
+		go func() {
+			isDue.Store(true)
+			p.Wake()
+		}()
+		for done := false; !done; done = isDue.Load() {
+			if !p.Wait(testenv.Patience, isDue.Load) {
+				t.Fatal("Wake didn't end the wait")
+			}
+		}
+	}
+	testenv.Await(t, "a wait that runs out", func() bool { return !p.Wait(time.Millisecond, never) })
+}
+
 func TestSocketOutlivesItsPoller(t *testing.T) {
 	p := startPoller(t)
 	s, far := adopt(t, p)
 	done := startReadAll(s)
 	awaitParked(t, s)
-	p.TakeOver()
+	p.TakeOver(maxTakeOver)
 	p.Close()
-	p.TakeOver()
+	p.TakeOver(maxTakeOver)
 	pollOnce(p)
+	if p.Wait(time.Hour, never) {
+		t.Error("a closed poller has news")
+	}
 	p.HandBack()
 	send(t, s, "x")
 	expect(t, far, "x")

@@ -74,6 +74,9 @@ func New(c *raft.Config, fsm raft.BatchingFSM, log raft.LogStore, stable raft.St
 // not load.
 func (r *Raft) noteSnapshot() { r.snapshot.Store(new(endOf(r.Stats(), "snapshot"))) }
 
+// SnapshotIndex returns the last index of raft's newest snapshot, or 0.
+func (r *Raft) SnapshotIndex() uint64 { return r.snapshot.Load().index }
+
 // LastTerm returns the term of the last entry, which may be only in the snapshot.
 func (r *Raft) LastTerm() uint64 {
 	stats := r.Stats()
