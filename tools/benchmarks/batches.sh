@@ -81,13 +81,11 @@ for language in "${languages[@]}"; do
 done
 ((rounds > 0)) || exit 0
 
-start_one_node
+start_single_and_redis
 client_files[new]=$TICKETING_CLIENT_FILE
 export REDIS_CA=$ca REDIS_PORT=${redis_addr#*:}
 ticketing=$work/old-ticketing
-render_bundle 2
-start_node 2
-bounded "$benchmarks" ready "${client[2]}"
+start_single 2
 client_files[old]=$TICKETING_CLIENT_FILE
 
 echo "$(machine), Redis $(redis_version); medians of $rounds rounds of $seconds s."

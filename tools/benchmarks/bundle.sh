@@ -42,12 +42,19 @@ END
 # start_node NUMBER FLAGS: start a node of the bundle with its existing data, as the server ticketing-NUMBER.
 start_node() { launch "ticketing-$1" "$ticketing" serve --config "$bundle/nodes/n$1/ticketing.toml" "${@:2}"; }
 
-# start_one_node: start a bundle with one node, and a Redis at $redis_addr. Both use TLS and sync each write.
-start_one_node() {
-  render_bundle 1
-  start_node 1
-  await_port ticketing-1 "${client[1]}"
-  bounded "$benchmarks" ready "${client[1]}"
+# start_single NUMBER: start a single server with the settings of a new bundle, as the server ticketing-NUMBER.
+start_single() {
+  render_bundle "$1"
+  local node=$bundle/nodes/n$1
+  awk '/^\[/ { skips = /cluster/ } !skips' "$node/ticketing.toml" >"$node/single.toml"
+  launch "ticketing-$1" "$ticketing" serve --config "$node/single.toml" --data-dir "$node/data"
+  await_port "ticketing-$1" "${client[$1]}"
+  bounded "$benchmarks" ready "${client[$1]}"
+}
+
+# start_single_and_redis: start a single server, and a Redis at $redis_addr. Both use TLS and sync each write.
+start_single_and_redis() {
+  start_single 1
   redis_addr=$("$benchmarks" ports 1)
   serve redis "$redis_addr" redis-server --bind 127.0.0.1 --port 0 --tls-port "${redis_addr#*:}" --tls-auth-clients no \
     --tls-cert-file "$cert" --tls-key-file "$key" --save '' --appendonly yes --appendfsync always --dir "$work"

@@ -31,7 +31,7 @@ for language in "${languages[@]}"; do
   mkdir "$work/$language"
   "build_$language" "$work/$language" >&2
 done
-start_one_node
+start_single_and_redis
 export REDIS_CA=$ca REDIS_PORT=${redis_addr#*:}
 
 # compare CALLERS: print the rows of the current language.

@@ -82,8 +82,8 @@ func TestProcessorTimeIsDividedByPairs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	after := processorTime{before.own + 3*time.Second, before.kernel + time.Second}
-	if got := after.since(before, 100_000); got != (perPair{30, 10}) {
+	after := processorTime{before.own + 3*time.Second, before.kernel + time.Second, before.switches + 200_000}
+	if got := after.since(before, 100_000); got != (perPair{30, 10, 2}) {
 		t.Errorf("got %+v, want 30 µs of its own and 10 µs of the kernel", got)
 	}
 }

@@ -4,11 +4,17 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
 	"time"
 )
 
 // processorTime is how long a process has run: its own code, and the kernel for it.
-type processorTime struct{ own, kernel time.Duration }
+type processorTime struct {
+	own, kernel time.Duration
+	switches    int // context switches of its threads
+}
 
 // clockTick is the unit of the times in /proc.
 const clockTick = 10 * time.Millisecond
@@ -29,7 +35,22 @@ func processorTimeOf(pid int) (t processorTime, err error) {
 	if _, err := fmt.Sscan(string(fields[11])+" "+string(fields[12]), &own, &kernel); err != nil {
 		return t, fmt.Errorf("/proc/%d/stat: %w", pid, err)
 	}
-	return processorTime{time.Duration(own) * clockTick, time.Duration(kernel) * clockTick}, nil
+	return processorTime{time.Duration(own) * clockTick, time.Duration(kernel) * clockTick, switchesOf(pid)}, nil
+}
+
+var switchCount = regexp.MustCompile(`ctxt_switches:\s*(\d+)`)
+
+// switchesOf returns the voluntary and forced context switches of a process's running threads.
+func switchesOf(pid int) (switches int) {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", pid)) // the pattern is valid
+	for _, thread := range threads {
+		status, _ := os.ReadFile(thread) // the thread may have ended
+		for _, match := range switchCount.FindAllSubmatch(status, -1) {
+			count, _ := strconv.Atoi(string(match[1]))
+			switches += count
+		}
+	}
+	return switches
 }
 
 // processorTimes are those of a server and of this process.
@@ -49,12 +70,14 @@ func processorTimesOf(server int) (t processorTimes, err error) {
 
 // perPair is the processor time that a process needed for a pair, in microseconds.
 type perPair struct {
-	Own    float64 `json:"own"`
-	Kernel float64 `json:"kernel"`
+	Own      float64 `json:"own"`
+	Kernel   float64 `json:"kernel"`
+	Switches float64 `json:"switches"` // a count
 }
 
 // since returns the time from before to t, divided by the number of pairs.
 func (t processorTime) since(before processorTime, pairs int) perPair {
 	each := func(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) / float64(pairs) }
-	return perPair{each(t.own - before.own), each(t.kernel - before.kernel)}
+	switches := float64(t.switches-before.switches) / float64(pairs)
+	return perPair{each(t.own - before.own), each(t.kernel - before.kernel), switches}
 }

@@ -5,9 +5,10 @@
 # The budget for new features is counted from commit 3585f029.
 #
 #   BENCH_RELEASE     the commit to compare with, such as HEAD or main~3 (8513bb10, which is 0.11.0)
-#   BENCH_SETUPS      "single cluster", or one of them
+#   BENCH_SETUPS      "single cluster", or some of those and "disk", which is a single server that syncs
 #   BENCH_CLIENTS     "ticketing acquire hold", or some of them: 16 connections without the library, and
-#                     64 goroutines on one broker with Acquire or with Hold. "acquire256" has 256 goroutines
+#                     64 goroutines on one broker with Acquire or with Hold. "acquire256" has 256 goroutines, and
+#                     "lone" is one connection
 #   BENCH_ROUNDS      number of measurements of each workload (5)
 #   BENCH_SECONDS     length of a measurement in seconds (2)
 set -euo pipefail
@@ -35,9 +36,10 @@ declare -A pid_at admin_at # of each server, by its client address
 start() {
   local n ports members='' program=${programs[$2]}/ticketing
   mapfile -t ports < <("$benchmarks" ports 9)
-  if [[ $1 == single ]]; then
-    # A released program may lack the flag --in-memory.
-    TICKETING_IN_MEMORY=true launch "$2" "$program" serve --listen "${ports[0]}" --admin-listen "${ports[1]}"
+  if [[ $1 != cluster ]]; then
+    local storage=TICKETING_IN_MEMORY=true # a released program may lack the flag --in-memory
+    [[ $1 == single ]] || storage=TICKETING_DATA_DIR=$work/data-$2
+    launch "$2" env "$storage" "$program" serve --listen "${ports[0]}" --admin-listen "${ports[1]}"
     addrs[$2]=${ports[0]}
     pid_at[${ports[0]}]=${pids[$2]} admin_at[${ports[0]}]=${ports[1]}
   else
@@ -59,6 +61,7 @@ run() {
   local server flags
   case $2 in
     ticketing) flags=(-peer ticketing -workers 16) ;;
+    lone) flags=(-peer ticketing -workers 1) ;;
     acquire256) flags=(-peer acquire -workers 256 -shared) ;;
     *) flags=(-peer "$2" -workers 64 -shared) ;;
   esac

@@ -15,8 +15,10 @@ import (
 type comparison struct{ title, ticketing, peer string }
 
 var withRedis = []comparison{
+	{"1, default bundle", "bundle-1", "redis-always-1"},
 	{"16, default bundle", "bundle-16", "redis-always-16"},
 	{"64, default bundle", "bundle-64", "redis-always-64"},
+	{"1, default bundle, over HTTP", "http-1", "redis-always-1"},
 	{"16, default bundle, over HTTP", "http-16", "redis-always-16"},
 	{"64, default bundle, over HTTP", "http-64", "redis-always-64"},
 	{"16, in memory, without TLS", "memory-16", "redis-memory-16"},
@@ -77,6 +79,7 @@ func tableCommand(path string, out io.Writer) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	writeComparisons(out, run, "Redis", withRedis)
+	writeSwitches(out, run)
 	writeComparisons(out, run, "etcd", withEtcd)
 	writeComparisons(out, run, "PostgreSQL", withPostgres)
 	writeRelease(out, run)
@@ -128,6 +131,20 @@ func writeComparisons(out io.Writer, run rounds, peer string, comparisons []comp
 		}
 		fmt.Fprintf(out, "%s| %s | %s | %s | %s |\n", heading, c.title, run.cells(c.ticketing), run.cells(c.peer), stats.Spread(ratios))
 		heading = ""
+	}
+}
+
+// writeSwitches writes how many context switches a lone caller causes in the servers, if that was measured.
+func writeSwitches(out io.Writer, run rounds) {
+	switches := func(r recorded) float64 { return r.Server.Switches }
+	redis := figure{"redis-always-1", switches}
+	for _, workload := range []string{"bundle-1", "http-1"} {
+		own := figure{workload, switches}
+		ratios := run.ratios(ratio{own, redis})
+		if len(ratios) > 0 {
+			fmt.Fprintf(out, "\nContext switches per pair in %s: %.1f, against %.1f in Redis; ratio %s.\n",
+				workload, stats.Median(run.all(own)), stats.Median(run.all(redis)), stats.Spread(ratios))
+		}
 	}
 }
 
