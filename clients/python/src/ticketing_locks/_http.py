@@ -195,7 +195,7 @@ class Connection:
         while not (response := self.receive()):
             if now() >= deadline:
                 raise TimeoutError(f"{TIMED_OUT} {timeout:.1f} s")
-            wait_readable([self], max(0, deadline - now()))
+            wait_readable([self], deadline - now())
         return response
 
 
@@ -254,7 +254,7 @@ def _shake_hands(sock: ssl.SSLSocket, timeout: float, process: int) -> bool:
             if is_late:
                 return False
             with waiting():
-                wait_ready([sock], max(0, deadline - now()), to_write=isinstance(error, ssl.SSLWantWriteError))
+                wait_ready([sock], deadline - now(), to_write=isinstance(error, ssl.SSLWantWriteError))
 
 
 def wait_readable(connections: Sequence[Connection], timeout: float) -> None:
@@ -264,6 +264,7 @@ def wait_readable(connections: Sequence[Connection], timeout: float) -> None:
 
 def wait_ready(sockets: Sequence[socket.socket], timeout: float, to_write: bool = False) -> list[socket.socket]:
     """Return the sockets that are ready, as soon as there are any."""
+    timeout = max(timeout, 0)  # a negative one would mean forever
     by_descriptor = {sock.fileno(): sock for sock in sockets}
     if -1 in by_descriptor:  # after a fork
         return list(sockets)

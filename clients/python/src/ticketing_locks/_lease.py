@@ -5,15 +5,14 @@ import heapq
 import logging
 import math
 import os
-import queue
 import random
 import threading
 import time
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 
+from ._alarm import Alarm
 from ._answer import NO_SERVICE, Answer
 from ._errors import Stopped
 from ._loss import Cause, Pulse, describe_expiry, explain_expiry
@@ -319,16 +318,14 @@ class Lease:
         if condition():
             return True
         deadline = now() + timeout
-        changes: queue.SimpleQueue[None] = queue.SimpleQueue()
-        listener = partial(changes.put, None)
-        self.listeners.append(listener)
+        alarm = Alarm()
+        self.listeners.append(alarm.ring)
         try:
             while not condition() and now() < deadline:
-                with suppress(queue.Empty):
-                    changes.get(timeout=self.pause(deadline, ticks()))
+                alarm.wait(self.pause(deadline, ticks()))
             return condition()
         finally:
-            self.listeners.remove(listener)
+            self.listeners.remove(alarm.ring)
 
     async def wait_async(self, condition: Check, limit: float = math.inf, ticks: Check = _always) -> None:
         deadline = now() + limit

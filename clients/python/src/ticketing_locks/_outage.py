@@ -1,11 +1,10 @@
 """Limits a client's requests and handshakes while no node serves (DESIGN.md, "Outages")."""
 
 import math
-import queue
 import random
 from collections.abc import Sequence
-from contextlib import suppress
 
+from ._alarm import Alarm
 from ._answer import NO_SERVICE, Answer
 from ._threads import waiting
 from ._values import now
@@ -34,7 +33,7 @@ class Outage:
         self.is_list = False  # the client has several URLs
         self.ended_at = -math.inf
         self.reason = ("", Answer("unreachable", ""))  # the latest failure, and its URL's host and port
-        self.listeners: set[queue.SimpleQueue[None]] = set()  # they learn of the end
+        self.listeners: set[Alarm] = set()  # they learn of the end
         self._addresses: Sequence[str] = ()
         self._failures: dict[str, int] = {}
         self._first_failure = self._last_failure = self._last_turn = -math.inf
@@ -70,7 +69,7 @@ class Outage:
         if self.is_on:
             self.is_on, self.ended_at = False, now()
             for listener in self.listeners.copy():
-                listener.put(None)
+                listener.ring()
 
     def take_turn(self) -> bool:
         """Report whether a retry or a probe may try a new connection, which a load balancer can lead elsewhere."""
@@ -88,10 +87,10 @@ class Outage:
 
     def sleep(self, until: float) -> None:
         """Wait until a time, or until the outage ends."""
-        ended: queue.SimpleQueue[None] = queue.SimpleQueue()
+        ended = Alarm()
         self.listeners.add(ended)
         try:
-            with suppress(queue.Empty), waiting():
-                ended.get(block=self.is_on, timeout=max(until - now(), 0))
+            with waiting():
+                ended.wait(until - now() if self.is_on else 0)
         finally:
             self.listeners.discard(ended)

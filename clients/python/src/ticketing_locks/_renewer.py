@@ -2,13 +2,13 @@
 
 import itertools
 import math
-import queue
 import threading
 from collections import deque
 from collections.abc import Callable, Hashable
 from contextlib import suppress
 from operator import attrgetter
 
+from ._alarm import Alarm
 from ._answer import NODE_FAILURES, Answer
 from ._batch_size import BatchSize
 from ._lease import TICK
@@ -68,7 +68,8 @@ class Renewer:
         self._requests: deque[list[Renewal]] = deque()  # to be sent now, the most urgent first
         self._plan_at = -math.inf
         self._retry_at = -math.inf  # after a failure, no plan is made before then
-        self._times: queue.SimpleQueue[float] = queue.SimpleQueue()  # at which a new plan is needed
+        self._times: deque[float] = deque()  # at which a new plan is needed
+        self._alarm = Alarm()
         self._senders: dict[Sender, Thread] = {}
         self._answered_at = -math.inf
         self._is_failing = False  # no node has answered since a failed attempt began, so no further batch is sent
@@ -79,7 +80,7 @@ class Renewer:
 
     def add(self, renewal: Renewal) -> None:
         self._members.add(renewal)
-        self._times.put(renewal.send_at)
+        self._plan_by(renewal.send_at)
 
     def remove(self, renewal: Renewal) -> None:
         """Forget a renewal that is over. This can be repeated after a signal has interrupted it."""
@@ -93,7 +94,7 @@ class Renewer:
         for sender, thread in self._senders.copy().items():
             sender.breaker.trip()
             thread.expect_end()
-        self._times.put(-math.inf)
+        self._plan_by(-math.inf)
         self._transport.unreserve()  # the release can use the connection
 
     def replace_if_stuck(self, renewal: Renewal) -> None:
@@ -103,6 +104,10 @@ class Renewer:
             self._busy_since = math.inf
             with suppress(RuntimeError):  # the interpreter exits, or has too many threads
                 self._start(self._lead)
+
+    def _plan_by(self, time: float) -> None:
+        self._times.append(time)
+        self._alarm.ring()
 
     def _start(self, work: Callable[[Sender], None], is_needed: Callable[[Sender], bool] = bool) -> None:
         def run() -> None:
@@ -145,11 +150,11 @@ class Renewer:
             raise
 
     def _await_requests(self) -> None:
-        pause = 0 if self._requests else min(max(self._plan_at - now(), 0), TICK)
-        with suppress(queue.Empty):
-            self._plan_at = min(self._plan_at, self._times.get(block=pause > 0, timeout=pause))
+        if not self._requests:
+            self._alarm.wait(min(self._plan_at - now(), TICK))
+        with suppress(IndexError):
             while True:
-                self._plan_at = min(self._plan_at, self._times.get_nowait())
+                self._plan_at = min(self._plan_at, self._times.popleft())
         self._plan_at = max(self._plan_at, self._retry_at)
         if now() >= self._plan_at:
             self._plan()
@@ -185,9 +190,9 @@ class Renewer:
             must_repeat = sender.request.is_pending() and sender is not self._leading
             if not must_repeat:
                 sender.put_off(renewals)
-                self._times.put(_first_time(renewals))
+                self._plan_by(_first_time(renewals))
                 return
-            self._times.put(_first_time(renewals))
+            self._plan_by(_first_time(renewals))
             sender.pause()
             renewals = _reserve(sender.unconfirmed(renewals))
 
@@ -231,7 +236,7 @@ class Renewer:
         unsent = list(itertools.chain.from_iterable(requests))
         for renewal in unsent:
             renewal.take(failure, began)
-        self._times.put(_first_time(unsent))
+        self._plan_by(_first_time(unsent))
         return unsent
 
     def _needs_helper(self, sender: Sender) -> bool:
@@ -264,7 +269,7 @@ class Renewer:
             self._rescue.note_answer(sender.entries)
             self._note_answer()
             self._warn_once(*self._failure)
-            self._times.put(_first_time(renewals))
+            self._plan_by(_first_time(renewals))
         else:
             self._rescue.note_failure(sender.entries, is_rate_limited=answer.status == RATE_LIMITED)
         if sender.unconfirmed(renewals):

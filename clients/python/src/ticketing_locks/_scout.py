@@ -1,7 +1,6 @@
 """Asks the addresses whether they serve, and with which identity. All threads of a client share its probes."""
 
 import math
-import queue
 import threading
 from collections import Counter
 from collections.abc import Callable
@@ -9,6 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from urllib.parse import SplitResult
 
+from ._alarm import Alarm
 from ._config import Config
 from ._identity import NO_IDENTITY, Choice, Identity, Route, Sighting
 from ._log import warn
@@ -38,7 +38,7 @@ class _Probe:
     done: bool = False
     served_at: float = math.inf
     is_late: bool = False  # a round has ended without it
-    listeners: "set[queue.SimpleQueue[None]]" = field(default_factory=set)
+    listeners: set[Alarm] = field(default_factory=set)
 
 
 class _Process:
@@ -185,7 +185,7 @@ class Scout:
         Return the latest probes, and whether each address has had a result.
         """
         began = now()
-        changes: queue.SimpleQueue[None] = queue.SimpleQueue()
+        changes = Alarm()
         first_probes = probes = [self._ask(address, changes) for address in self._addresses]
         again_at = began + ASK_AGAIN
         self.outage.listeners.add(changes)
@@ -202,8 +202,7 @@ class Scout:
                     probes = [self._ask(probe.address, changes) if _has_failed(probe) else probe for probe in probes]
                     again_at = now() + ASK_AGAIN
                 must_poll = is_cancelled or not self.outage.is_on
-                with suppress(queue.Empty):
-                    changes.get(timeout=max(0, min(end - now(), ASK_AGAIN if must_poll else math.inf)))
+                changes.wait(min(end - now(), ASK_AGAIN if must_poll else math.inf))
         finally:
             self.outage.listeners.discard(changes)
             for probe in probes:  # one whose name lookup hangs would collect the listeners of all later rounds
@@ -221,7 +220,7 @@ class Scout:
             self._needs_round = False
         self._log_warnings()
 
-    def _ask(self, address: str, listener: "queue.SimpleQueue[None] | None" = None) -> _Probe:
+    def _ask(self, address: str, listener: Alarm | None = None) -> _Probe:
         """Return the probe of an address that is under way, or start one."""
         process, new = _process.get(), _Probe(address)
         try:
@@ -286,7 +285,7 @@ class Scout:
             probe.done = True
             del process.probes[self, probe.address]
         for listener in probe.listeners.copy():
-            listener.put(None)
+            listener.ring()
         self._log_warnings()
 
 

@@ -417,7 +417,7 @@ class Request:
             clock = now()  # read before the sockets, so that a pause of this process is not blamed on the node
             self._breaker.watch(latest.connection.socket)
             try:
-                wait_readable([attempt.connection for attempt in self._pending], max(0, deadline - now()))
+                wait_readable([attempt.connection for attempt in self._pending], deadline - now())
             finally:
                 self._breaker.watch(None)
             answer = self._earlier_answer(but=latest) or self._read(latest)
