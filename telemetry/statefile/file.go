@@ -32,6 +32,7 @@ const (
 var (
 	errLowSpace = fmt.Errorf("less than %d MiB of disk space is free", diskspace.Reserve>>20)
 	errTooLarge = errors.New("the file has reached its size limit")
+	errClosing  = errors.New("the file is being closed")
 )
 
 // Spec describes a file.
@@ -125,6 +126,10 @@ func (f *File) run() {
 	defer f.closeOutput()
 	for stopped := false; ; {
 		pause, more, err := f.step()
+		if errors.Is(err, errTooLarge) && f.out != nil { // a rewrite makes room
+			f.closeOutput()
+			continue
+		}
 		f.report(err)
 		if err != nil {
 			pause, more = failurePause, false
@@ -177,7 +182,8 @@ func (f *File) step() (pause time.Duration, more bool, err error) {
 		return 0, false, err
 	}
 	if f.out == nil || f.out.size >= f.rewriteAt {
-		if err := f.rewrite(); err != nil {
+		err := f.rewrite()
+		if err != nil && !errors.Is(err, errClosing) {
 			return 0, false, err
 		}
 	}
@@ -247,13 +253,32 @@ func (f *File) grow(o *output, by int64) error {
 	return f.checkSpace()
 }
 
-// rewrite replaces the file by one that has only what is still in memory.
+// checkClosing returns errClosing if a rewrite would only take time from the last changes, which the old file can hold.
+func (f *File) checkClosing() error {
+	select {
+	case <-f.stop:
+		if f.out != nil {
+			return errClosing
+		}
+	default:
+	}
+	return nil
+}
+
+// rewrite replaces the file by one that has only what is still in memory. After errClosing, the old file stays in use.
 func (f *File) rewrite() (err error) {
+	if err := f.checkClosing(); err != nil {
+		return err
+	}
 	next := new(output)
 	if next.File, err = os.OpenFile(f.name+".new", os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600); err != nil {
 		return err
 	}
 	err = errors.Join(f.fill(next), next.Close())
+	if errors.Is(err, errClosing) {
+		os.Remove(next.Name())
+		return err
+	}
 	f.closeOutput() // Windows can't rename open files
 	if err != nil {
 		return err
@@ -288,6 +313,9 @@ func (f *File) fill(next *output) error {
 			}
 			f.sleep(restAfter(began))
 			began = time.Now()
+		}
+		if err := f.checkClosing(); err != nil {
+			return err
 		}
 	}
 	if f.out == nil {

@@ -5,7 +5,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"iter"
 	"log/slog"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -111,6 +114,67 @@ func TestTableSurvivesRestarts(t *testing.T) {
 			t.Errorf("others can read the file: %v, %v", info, err)
 		}
 	})
+}
+
+// slowRewrites is a content of which each part of a rewrite takes a second. It keeps only its newest words.
+type slowRewrites struct {
+	tableContent
+	keeps int64
+}
+
+func (c *slowRewrites) Snapshot() (iter.Seq[any], func()) {
+	last := c.Stamp()
+	parts := func(yield func(any) bool) {
+		for after := max(last-c.keeps, 0); after < last; after++ {
+			time.Sleep(time.Second)
+			word, _, _ := c.Changes(after)
+			if !yield(word) {
+				return
+			}
+		}
+	}
+	return parts, func() { c.saved = last }
+}
+
+func TestAStopAfterABurstSavesTheLastChanges(t *testing.T) {
+	for name, c := range map[string]struct {
+		beforeStop   time.Duration
+		words, keeps int
+	}{
+		"a rewrite is due":          {0, 100, 100},
+		"a rewrite is running":      {10 * time.Second, 100, 100},
+		"the changes fill the file": {0, 400, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				table, dir := new(words), t.TempDir()
+				var log bytes.Buffer
+				content := &slowRewrites{tableContent{Table: table}, int64(c.keeps)}
+				file := Open(content, spec, dir, slog.New(slog.NewTextHandler(&log, nil)))
+				synctest.Wait()
+				random := rand.NewChaCha8([32]byte{})
+				for range c.words {
+					noise := make([]byte, 4<<10)
+					random.Read(noise)
+					table.add(fmt.Sprintf("%x", noise))
+				}
+				time.Sleep(c.beforeStop)
+
+				ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+				defer cancel()
+				file.Close(ctx)
+				<-file.done
+				data, _ := os.ReadFile(file.name)
+				got, want := startWith(t, data).all(), table.all()[c.words-c.keeps:]
+				if !slices.Equal(got, want) || log.Len() > 0 {
+					t.Errorf("got %d words, want the last %d: %s", len(got), len(want), &log)
+				}
+				if _, err := os.Stat(file.name + ".new"); err == nil {
+					t.Error("an unfinished rewrite is left")
+				}
+			})
+		})
+	}
 }
 
 func TestDamageLosesOnlyItsRecord(t *testing.T) {
