@@ -28,6 +28,7 @@ type lane struct {
 type debtorID struct {
 	program Program // only for Held
 	cause   Cause
+	isRun   bool // the grants are runs of the key's job
 }
 
 // debtor is the grants of one program on one key, or another cause.
@@ -65,6 +66,7 @@ type Grant struct {
 	Program Program
 	Age     time.Duration
 	Shared  bool
+	IsRun   bool // of the key's job
 }
 
 // Account charges the waiting on one key to its causes.
@@ -361,7 +363,7 @@ func (a *Account) Hold(now time.Duration, g *Grant) (added bool) {
 		return false
 	}
 	a.advance(now)
-	d := a.debtor(debtorID{program: g.Program})
+	d := a.debtor(debtorID{program: g.Program, isRun: g.IsRun})
 	a.settle(d, 1)
 	a.holders++
 	a.releasing = 0

@@ -32,7 +32,7 @@ func (a *Account) drainDebtor(d *debtor, labels *Labels, each func(Labels, Count
 		if c == (Counts{}) {
 			continue
 		}
-		standby := standsBy(a.lanes[i].program, a.lanes[i].patience, d.debtorID, a.waiting)
+		standby := standsBy(a.lanes[i].patience, d.debtorID, a.waiting)
 		standbys, others = standbys || standby, others || !standby
 		emit(a.lanes[i].program, standby, c)
 	}

@@ -201,6 +201,8 @@ type Returner struct {
 	Program        Program
 	Patience       Patience
 	Behind         *lock.Grant // the grant or cooldown of the key, or nil
+
+	IsBehindRun bool // Behind is a run of the key's job
 }
 
 // Return records an acquire that Expects has accepted. It ignores further attempts of the same claim.
@@ -224,10 +226,10 @@ func (l *Ledger) Return(now time.Duration, r *Returner) {
 	case g.Cooling:
 		behind.cause = Cooldown
 	case g.Since <= l.leadership && g.Holders <= 1:
-		behind.program = ProgramOf(g.Holder)
+		behind.program, behind.isRun = ProgramOf(g.Holder), r.IsBehindRun
 	}
 	labels.Cause, labels.Holder = behind.cause, behind.program.name()
-	labels.Standby = standsBy(r.Program, r.Patience, behind, 1)
+	labels.Standby = standsBy(r.Patience, behind, 1)
 	l.returns = append(l.returns, Return{Labels: labels, Began: r.Began, At: now})
 }
 

@@ -29,5 +29,3 @@ func (p Program) allCopies() Program {
 	}
 	return Program{unique.Make(grouping.Program(p.name()))}
 }
-
-func sameCommand(a, b Program) bool { return a == b || grouping.SameCommand(a.name(), b.name()) }

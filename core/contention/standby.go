@@ -11,13 +11,13 @@ type Patience uint8
 // The kinds of waits.
 const (
 	Limited Patience = iota
-	Rerun            // the run of a job without a period: a standby, if the holder looks like the same job
+	Rerun            // the run of a job without a period: a standby, if the holder is a run too
 	Standby
 )
 
 // standsBy is the only rule that identifies a standby: a waiter whose purpose is to take over if the holder fails.
 // In a long queue of a job's runs, work piles up.
-func standsBy(waiter Program, patience Patience, behind debtorID, queue int) bool {
+func standsBy(patience Patience, behind debtorID, queue int) bool {
 	switch {
 	case patience == Standby:
 		return true
@@ -26,7 +26,7 @@ func standsBy(waiter Program, patience Patience, behind debtorID, queue int) boo
 	case behind.cause != Held:
 		return behind.cause == Cooldown
 	}
-	return sameCommand(waiter, behind.program)
+	return behind.isRun
 }
 
 // StandsBy reports whether a waiter is a standby now, or was one until the grant that it is about to get.
@@ -44,9 +44,9 @@ func (p Place) StoodBy(v *Verdict) bool {
 	l := &a.lanes[p.lane]
 	switch v.Reason {
 	case OneHolder:
-		return standsBy(l.program, l.patience, v.behind, a.waiting)
+		return standsBy(l.patience, v.behind, a.waiting)
 	case Paused:
-		return standsBy(l.program, l.patience, debtorID{cause: Pause}, a.waiting)
+		return standsBy(l.patience, debtorID{cause: Pause}, a.waiting)
 	}
 	return true
 }
@@ -63,7 +63,7 @@ func (a *Account) OnlyStandbys(now time.Duration) bool {
 }
 
 func (a *Account) laneStandsBy(l *lane) bool {
-	return standsBy(l.program, l.patience, a.obstacle(), a.waiting)
+	return standsBy(l.patience, a.obstacle(), a.waiting)
 }
 
 // obstacle returns what the waiters wait for now, or what they waited for last if the key is being handed over.

@@ -39,6 +39,9 @@ type Alerts struct {
 	AlertAfter uint32        // failures alert once this many periods in a row have one
 }
 
+// ServiceAfter is the WarnAfter above which a job without periods is a service.
+const ServiceAfter = 24 * time.Hour
+
 // NeedsScheduleLevel reports whether KindStart, KindShare and KindAwait can't carry the schedule.
 func (s *Schedule) NeedsScheduleLevel() bool {
 	return s.Plan.ID != 0 || s.Chosen || s.Again || s.NoOverdue

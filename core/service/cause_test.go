@@ -162,6 +162,7 @@ func TestAFrozenServerIsNotTheFaultOfAHolder(t *testing.T) {
 
 func TestTheProfileAndTheViewsAgreeOnStandbys(t *testing.T) {
 	run, job := oncePer(time.Hour), wire.Fields{Options: wire.Options{Job: true}}
+	election := wire.Fields{Options: wire.Options{Job: true, WarnAfter: wire.MaxWarnAfter}}
 	for _, c := range []struct {
 		name           string
 		holder, waiter wire.Fields
@@ -172,6 +173,9 @@ func TestTheProfileAndTheViewsAgreeOnStandbys(t *testing.T) {
 		{"one line on ten machines", run, run, 0, 9, true},
 		{"a job with a cooldown on two machines", job, job, 0, 1, true},
 		{"a long queue of such runs", job, job, 0, 9, false},
+		{"such a run behind a plain holder of the same name", wire.Fields{}, job, 0, 1, false},
+		{"an election with many candidates", election, election, 0, 20, true},
+		{"a candidate behind a leader without the function", wire.Fields{}, election, 0, 1, true},
 		{"a run behind a plain holder", wire.Fields{}, run, 0, 1, false},
 		{"a run behind that of an earlier period", run, wire.Fields{}, time.Hour, 1, false},
 	} {
@@ -235,15 +239,15 @@ func TestAWaiterThatReturnsAtOnceIsChargedTheOutage(t *testing.T) {
 	})
 }
 
-func TestRunsThatAnotherProgramHeldUpAreNoStandbys(t *testing.T) {
-	for holder, want := range map[string]bool{"web-0 reindex": false, "web-0 backup": true} {
+func TestRunsThatOtherWorkHeldUpAreNoStandbys(t *testing.T) {
+	for holder, isRun := range map[string]bool{"web-0 backup": false, "web-0 backup-v2": true} {
 		synctest.Test(t, func(t *testing.T) {
 			var rec recorder
 			w := newWorld(t, DefaultLimits(), &rec)
 			w.s.durable = true
 			job := wire.Fields{Options: wire.Options{Job: true}, Wait: time.Hour}
 			c := w.named(holder)
-			c.send(1, "k", job)
+			c.send(1, "k", wire.Fields{Options: wire.Options{Job: isRun}})
 			const waiters = 3
 			for i := range uint64(waiters) {
 				w.named(fmt.Sprintf("web-%d backup", i+1)).send(2+i, "k", job)
@@ -256,7 +260,7 @@ func TestRunsThatAnotherProgramHeldUpAreNoStandbys(t *testing.T) {
 
 			for i := range uint64(waiters) {
 				e := rec.acquires[2+i]
-				if why(e.Cause) != "holder "+holder+" 5s" || e.StoodBy != want {
+				if why(e.Cause) != "holder "+holder+" 5s" || e.StoodBy != isRun {
 					t.Errorf("waiter %d behind %s: got %q, and the standby %v", i+1, holder, why(e.Cause), e.StoodBy)
 				}
 			}

@@ -70,7 +70,7 @@ func (p *profiler) arrived(w *waiter) {
 		Program: w.session.program(), Patience: p.patience(w),
 	}
 	if g, taken := p.table.current(w.key, p.clock.now); taken {
-		r.Behind = &g
+		r.Behind, r.IsBehindRun = &g, p.isRun(&g)
 	}
 	p.ledger.Return(p.clock.now, &r)
 }
@@ -149,6 +149,7 @@ func (p *profiler) readHolders(key string, a *contention.Account) {
 func (p *profiler) hold(a *contention.Account, g *lock.Grant, age time.Duration) {
 	a.Hold(p.clock.now, &contention.Grant{
 		Token: g.Token, Client: g.Holder, Program: p.ledger.ProgramOf(g.Holder), Age: max(0, age), Shared: g.Slots > 1,
+		IsRun: p.isRun(g),
 	})
 }
 
@@ -208,6 +209,7 @@ func (p *profiler) finished(w *waiter, v verdict) (cause WaitCause, stoodBy bool
 	if a != nil && v.token != 0 {
 		a.Grant(p.clock.now, &contention.Grant{
 			Token: v.token, Client: w.session.holder, Program: w.session.program(), Shared: w.share().Slots > 1,
+			IsRun: w.isJob(),
 		})
 	}
 	return cause, stoodBy

@@ -34,7 +34,7 @@ func (p *profiler) patience(w *waiter) contention.Patience {
 	switch {
 	case w.hasPeriod() && p.isBehindOtherWork(w):
 		return contention.Limited
-	case w.hasPeriod(), unlimited && w.share().Note != "":
+	case w.hasPeriod(), w.isService(), unlimited && w.share().Note != "":
 		return contention.Standby
 	case w.isJob():
 		return contention.Rerun
@@ -49,9 +49,20 @@ func (p *profiler) isBehindOtherWork(w *waiter) bool {
 	if !taken || g.Cooling {
 		return false
 	}
-	j := p.table.job(w.key)
-	isRun := j != nil && j.Running.Token == g.Token
-	return !isRun || j.Running.PeriodEnd != 0 && j.Running.PeriodEnd <= w.options.Start
+	if !p.isRun(&g) {
+		return true
+	}
+	end := p.table.job(w.key).Running.PeriodEnd
+	return end != 0 && end <= w.options.Start
+}
+
+// isRun reports whether a current grant is a run of its key's job.
+func (p *profiler) isRun(g *lock.Grant) bool {
+	if g.Slots > 1 {
+		return false
+	}
+	j := p.table.job(g.Key)
+	return j != nil && j.Running.Token == g.Token
 }
 
 // markOf returns the start of an acquire's wait in an account, which may be nil.

@@ -83,6 +83,9 @@ func (t *terms) level() uint32 { return max(lock.BaseLevel, t.claimKind().Level(
 
 func (t *terms) isJob() bool { return t.options != nil && t.options.Job }
 
+// isService reports whether a job's runs aren't expected to end. The libraries' elections are services too.
+func (t *terms) isService() bool { return t.isJob() && t.options.WarnAfter > lock.ServiceAfter }
+
 func (t *terms) holding() wire.Tokens {
 	if t.options == nil {
 		return ""

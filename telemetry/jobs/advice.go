@@ -127,7 +127,7 @@ func lateAdvice(j *lock.Job, now time.Time) []Step {
 func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) []Step {
 	finished := func(r lock.Run) bool { return r.Ending == lock.Finished }
 	neverReports := !j.HasReported() && slices.ContainsFunc(j.Runs, finished)
-	runsForDays := isService(j) && j.WarnAfter > ServiceAfter // other jobs may only lack their first success
+	runsForDays := isService(j) && j.WarnAfter > lock.ServiceAfter // other jobs may only lack their first success
 	switch {
 	case !j.NeedsSuccess():
 		return []Step{{Text: "This state ends when the next run releases its lock."}}

@@ -21,9 +21,6 @@ const (
 	steadyFactor = 3
 )
 
-// ServiceAfter is the WarnAfter above which a job without periods is a service.
-const ServiceAfter = crashWindow
-
 // isService reports whether nobody expects a job's runs to end. It will never have the success that ends a failure otherwise.
 func isService(j *lock.Job) bool {
 	hasPeriod := func(r lock.Run) bool { return r.PeriodEnd != 0 }
@@ -31,7 +28,7 @@ func isService(j *lock.Job) bool {
 	if hasPeriods || j.Overdue != 0 {
 		return false
 	}
-	return j.LastSuccess.Token == 0 || WarnAfter(j) > ServiceAfter
+	return j.LastSuccess.Token == 0 || WarnAfter(j) > lock.ServiceAfter
 }
 
 func (d unfinishedWork) isCrash() bool { return d.Ending != lock.Interrupted }

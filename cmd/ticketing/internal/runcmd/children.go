@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
-	"github.com/ticketing-io/ticketing/telemetry/jobs"
+	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 const (
@@ -21,7 +21,7 @@ const (
 
 // setChildren tells a job how long to wait for the children of its finished command.
 func (r *runner) setChildren(j *supervisor.Job) {
-	isService := !r.flags.Scheduled() && r.flags.WarnAfter > jobs.ServiceAfter // its standby must take over soon
+	isService := !r.flags.Scheduled() && r.flags.WarnAfter > lock.ServiceAfter // its standby must take over soon
 	switch {
 	case r.flags.WaitChildren:
 		j.Children = supervisor.AwaitAll
