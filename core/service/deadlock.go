@@ -12,7 +12,7 @@ import (
 // MaxDeadlocks is how many cycles Deadlocks returns.
 const MaxDeadlocks = 16
 
-// Deadlock is a cycle of exclusive locks: each step waits for the key that the next one holds. The first
+// Deadlock is a cycle of locks: each step waits for the key that the next one holds. The first
 // has the newest grant, so releasing that one loses the least work.
 type Deadlock []Step
 
@@ -27,37 +27,45 @@ type Step struct {
 	Stoppable bool // the holder of Holds acts on a stop
 }
 
-// edge is a step, and the grant that it waits for.
+// edge is a wait for a grant.
 type edge struct {
-	Step
-	to      uint64
-	blocker lock.Holder
-	canStop bool // the blocker is stoppable
+	to        uint64 // the node of that grant's holder
+	blocker   Step   // that grant, without its holder's wait
+	waited    time.Duration
+	isCertain bool // the waiter has named the grant that it holds, and the blocker is exclusive
 }
 
-// Deadlocks finds cycles among the waiters that have named the grants that they hold. It reads all waiters.
+// Deadlocks finds cycles of exclusive locks among the waiters that have named the grants that they hold. It reads all
+// waiters.
 func (s *Service) Deadlocks() (found []Deadlock) {
-	edges := s.waitEdges()
+	for _, cycle := range cyclesOf(s.waitEdges()) {
+		found = append(found, deadlockOf(cycle))
+	}
+	return found
+}
+
+// cyclesOf returns at most MaxDeadlocks cycles of a graph.
+func cyclesOf(edges map[uint64][]edge) (found [][]edge) {
 	const finished = -1
 	depth := make(map[uint64]int) // the position in path plus 1
 	var path []edge
-	var visit func(token uint64)
-	visit = func(token uint64) {
-		depth[token] = len(path) + 1
-		for _, e := range edges[token] {
+	var visit func(node uint64)
+	visit = func(node uint64) {
+		depth[node] = len(path) + 1
+		for _, e := range edges[node] {
 			path = append(path, e)
 			if d := depth[e.to]; d == 0 {
 				visit(e.to)
 			} else if d != finished && len(found) < MaxDeadlocks {
-				found = append(found, deadlockOf(path[d-1:]))
+				found = append(found, slices.Clone(path[d-1:]))
 			}
 			path = path[:len(path)-1]
 		}
-		depth[token] = finished
+		depth[node] = finished
 	}
-	for _, token := range slices.Sorted(maps.Keys(edges)) {
-		if depth[token] == 0 {
-			visit(token)
+	for _, node := range slices.Sorted(maps.Keys(edges)) {
+		if depth[node] == 0 {
+			visit(node)
 		}
 	}
 	return found
@@ -80,8 +88,8 @@ func (s *Service) waitEdges() map[uint64][]edge {
 		for _, token := range w.holding().List() {
 			if pair := [2]uint64{token, g.Token}; !seen[pair] {
 				seen[pair] = true
-				step := Step{Token: token, WaitsFor: g.Key, Waited: s.clock.now - w.waitStart}
-				edges[token] = append(edges[token], edge{step, g.Token, g.Holder, g.Stoppable})
+				blocker := Step{Holder: g.Holder, Holds: g.Key, Token: g.Token, Stoppable: g.Stoppable}
+				edges[token] = append(edges[token], edge{g.Token, blocker, s.clock.now - w.waitStart, true})
 			}
 		}
 	}
@@ -89,12 +97,12 @@ func (s *Service) waitEdges() map[uint64][]edge {
 }
 
 func deadlockOf(cycle []edge) Deadlock {
-	newest := slices.Index(cycle, slices.MaxFunc(cycle, func(a, b edge) int { return cmp.Compare(a.Token, b.Token) }))
 	d, previous := make(Deadlock, len(cycle)), cycle[len(cycle)-1]
 	for i, e := range cycle {
-		d[i] = e.Step
-		d[i].Holds, d[i].Holder, d[i].Stoppable = previous.WaitsFor, previous.blocker, previous.canStop
+		d[i] = previous.blocker
+		d[i].WaitsFor, d[i].Waited = e.blocker.Holds, e.waited
 		previous = e
 	}
+	newest := slices.Index(d, slices.MaxFunc(d, func(a, b Step) int { return cmp.Compare(a.Token, b.Token) }))
 	return slices.Concat(d[newest:], d[:newest])
 }
