@@ -74,7 +74,7 @@ func TestAPauseShortensAnotherOnlyOnPurpose(t *testing.T) {
 	t.Log("the same holds for a host")
 	operate(t, s, tokens, "jobs", "pause", watched, "--for", "7d", "--reason", "legal hold")
 	w.to("/jobs?machine=" + host)
-	w.awaitText("Forget…")
+	w.await(says(".menu-items", "Forget…"))
 	w.button("Pause…")
 	w.await(says(".longer-pause", "certbot.*legal hold"))
 	w.confirm("reboot", "Pause 1 job", "Longer pauses stay: certbot.*legal hold")

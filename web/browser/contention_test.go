@@ -204,7 +204,7 @@ func TestTheWaitTimeLeadsToTheCommitsOfTheChosenRange(t *testing.T) {
 	acquire(t, connect(t, s.Addr), "stock/42", time.Minute)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
-	w.awaitText("The server adds")
+	w.awaitText("server adds")
 	w.clickMoving(".vitals .commit")
 	w.await(says(".cluster .over-time", `Commits were slowest from .* with a mean of \d`))
 	w.to(fmt.Sprint("/cluster?at=", time.Now().Add(-time.Hour).UnixMilli()))

@@ -104,9 +104,11 @@ func TestTimingDemoShowsEachScene(t *testing.T) {
 
 	t.Log("a semaphore, and an elected leader with standbys")
 	d.visit("/keys", says("tr[data-key=payment-gateway]", `3 of 3 slots`))
-	d.visit("/key?key=dispatcher", says("main", `dispatching orders on worker-\d`)+" && "+says("main", `as a standby`))
+	d.visit("/key?key=dispatcher", says("main", `dispatching orders on worker-\d`)+" && "+says("main", `to take over`))
 
+	details := []string{"/key?key=checkout", "/client?name=web-1 checkout", "/clients?show=failures"}
 	if testing.Short() {
+		d.walkInWords(details...)
 		return // the other scenes take minutes
 	}
 
@@ -118,6 +120,7 @@ func TestTimingDemoShowsEachScene(t *testing.T) {
 	d.visit("/history?q=checkout", says("main", `office-1 stock-recount held checkout for \d+ s, and \d waited`))
 	d.openCheckoutTrace()
 	d.await(says("main", `web-\d checkout waited .* because`))
+	d.inWords(t)
 
 	t.Log("a frozen pod loses an order's lock")
 	d.visit("/history?q=order:", says("main tbody tr", `orders-\S+ worker expired`))
@@ -164,4 +167,7 @@ func TestTimingDemoShowsEachScene(t *testing.T) {
 
 	t.Log("the new leader still explains the rejections")
 	d.visit("/", explainsRejections)
+
+	t.Log("no page shows raw material")
+	d.walkInWords(append(details, "/job?key=send-invoices", "/job?key=backup-database")...)
 }

@@ -149,13 +149,15 @@ func TestLostQuorumIsShown(t *testing.T) {
 	w.await(concern("No locks granted") + "?.innerText.split('unreachable').length > 2")
 	w.await("document.querySelectorAll('li.current:not([data-kind=node])').length === 1 && !document.querySelector('.problems, .all-clear, .problem-list.old')")
 	w.inspect("overview-no-quorum", "")
+	w.walkInWords("/key?key=k", "/job?key=k")
+	w.to("/")
 	w.openConcern("No locks granted")
 	w.await(says(".next-steps", "Make the nodes below healthy again") + " && document.querySelectorAll('.nodes-then .down').length === 2")
 	w.inspect("problem-no-quorum", loadAxe(t))
 	w.actIn(".next-steps", "Show the nodes")
 	w.awaitText("No locks are granted")
 	w.await("document.querySelectorAll('tbody tr').length === 3 && [...document.querySelectorAll('tbody tr')].filter((r) => /unreachable since \\d/.test(r.innerText)).length === 2")
-	if n := eval[int](w, "document.querySelectorAll('main button').length"); n != 0 {
+	if n := eval[int](w, "document.querySelectorAll('main button:not(.copyable *, .more-actions > *)').length"); n != 0 {
 		t.Errorf("got %d actions, want none without a leader", n)
 	}
 

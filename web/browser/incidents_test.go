@@ -71,14 +71,15 @@ func TestOverviewNamesThreeCausesAmong500Machines(t *testing.T) {
 	w, axe := openTab(t), loadAxe(t)
 	w.signIn(s, tokens["admin"])
 	w.setTheme(themes[0])
-	w.await("document.querySelector('.job-alerts')?.textContent === '3 job incidents'") // after a restore, that takes 15 s
+	w.await("document.querySelectorAll('.problem-list .current.severe').length === 3") // after a restore, that takes 15 s
+	const count = "511 jobs need attention"
+	w.await(says(".job-alerts", count) + " && " + says(".job-states", count))
 
 	causes := []string{`job "db/backup" is failing`, `"sync-config" fails on 490 of 500 hosts`, "host web-317 is silent: 20 jobs are late"}
 	for _, text := range []string{"db/backup", causes[1], "web-317 is silent"} {
 		w.awaitOnFirstScreen(text)
 	}
 	w.await("document.querySelector('.overview [data-job]')") // it only runs jobs
-	w.await("document.querySelectorAll('.problem-list .current.severe').length === 3")
 	status, _ := manage(t, s, tokens["admin"], "status").CombinedOutput()
 	for _, cause := range causes {
 		if !strings.Contains(string(status), "INCIDENT: "+cause) {
@@ -94,6 +95,8 @@ func TestOverviewNamesThreeCausesAmong500Machines(t *testing.T) {
 
 	w.actOn("web-317 is silent", "Show the host")
 	w.await(`document.querySelectorAll('[data-job$="@web-317"]').length === 20`)
+	w.to("/jobs")
+	w.await(says(".title", count))
 	w.to("/job?key=sync-config@web-001")
 	w.await("/An incident is open.*490 of 500/s.test(document.querySelector('.incident-note')?.innerText)")
 	w.inspect("fleet-job", "")

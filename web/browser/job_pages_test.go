@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/chromedp/chromedp"
 )
 
 func TestTheListOfJobsFollowsItsSearchAndKeepsItsPlace(t *testing.T) {
@@ -37,6 +39,8 @@ func TestTheListOfJobsFollowsItsSearchAndKeepsItsPlace(t *testing.T) {
 	w.await(row)
 	w.clickMoving(".below a:last-child")
 	w.await(`document.querySelector('[data-job="job-209"]')`)
+	w.do(chromedp.Reload())
+	w.await(says(".toolbar .count", "112 jobs, page 3"))
 	w.actIn(".below", "Previous page")
 
 	t.Log("Back returns to the job's row")

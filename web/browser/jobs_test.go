@@ -208,9 +208,9 @@ func TestADeadlockIsShownEverywhere(t *testing.T) {
 	w.awaitText(sentence)
 	w.awaitText("needs attention")
 	w.to("/jobs")
-	w.click(".problems summary")
+	w.await(says(".problems summary", "Deadlock"))
 	w.to("/keys")
-	w.await("document.querySelector('.keys table') && document.querySelector('.problems').offsetHeight < 48") // it stays folded
+	w.await("document.querySelector('.keys table') && document.querySelector('.problems').offsetHeight < 48") // it is one line
 	testenv.Await(t, "the webhook has the cycle", func() bool { return strings.Contains(posts.String(), strings.ReplaceAll(sentence, `"`, `\"`)) })
 	if awaitPromise(w, `fetch('metrics').then((r) => r.text()).then((text) => Number(/^ticketing_deadlocks (.*)/m.exec(text)[1]))`) != 1 {
 		t.Error("the metrics have no deadlock")

@@ -47,16 +47,18 @@ func TestRenewedLockIsNotExpiring(t *testing.T) {
 	const row = `document.querySelector('tr[data-key="scheduler"]')`
 	w.await(row + `?.lastElementChild.textContent.match(/^\d\d s$/)`)
 	w.await(row + "?.textContent.includes('127.0.0.1:')")
+	w.to("/keys?sort=bogus&order=up&expiring=soon") // the feed would refuse these
+	w.await(row + " && document.querySelector('th[aria-sort=ascending]') && !document.querySelector('.stale')")
 	w.to("/keys?expiring=60")
 	w.awaitText("No active key matches")
 	w.to("/key?key=scheduler")
-	w.await("[...document.querySelectorAll('.facts dt')].some((d) => d.textContent === 'Renewed' && /^([3-9]|[1-9][0-9]+) times$/.test(d.nextElementSibling.textContent))")
+	w.await("[...document.querySelectorAll('.facts dt')].some((d) => d.textContent === 'renewed' && /^([3-9]|[1-9][0-9]+) times$/.test(d.nextElementSibling.textContent))")
 	w.awaitText("held since")
 	w.awaitText(`<b>scheduler</b>\u{202e}[4121]`)
 	w.wide(t)
 	w.to("/live?key=scheduler")
 	w.button("Show renewals")
-	w.await("[...document.querySelectorAll('.history-list .badge')].some((k) => k.textContent === 'Renewed')")
+	w.await("[...document.querySelectorAll('.history-list .badge')].some((k) => k.textContent === 'renewed')")
 	w.wide(t)
 }
 
@@ -288,7 +290,7 @@ func TestManyKeys(t *testing.T) {
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
 	w.to("/keys")
-	w.awaitText("20,000 active keys")
+	w.awaitText("20,000 keys")
 	for _, at := range []int{0, 19900, 7000, 12345} {
 		w.do(evaluate(fmt.Sprintf("document.querySelector('.keys').scrollTop = %d * 32", at)))
 		w.await(fmt.Sprintf(`document.querySelector('tr[data-key="key-%05d"]')`, at+3))

@@ -60,7 +60,7 @@ func TestPastRunsAndSharedKeys(t *testing.T) {
 	w.await("document.querySelectorAll('.entries .badge.accent').length === 2")
 	w.awaitText("<b>port 8080")
 	w.review(t, "shared")
-	w.do(evaluate("document.querySelector('[data-holder]:last-child button:last-of-type').click()"))
+	w.do(evaluate("document.querySelector('[data-holder]:last-child .menu-items button:last-of-type').click()"))
 	w.fill(`dialog input[name="typed"]`, "pool")
 	w.fill(`dialog input[name="reason"]`, "a test")
 	w.button("Release lock")

@@ -45,6 +45,7 @@ func (b *tab) actIn(selector, action string) {
 	b.t.Helper()
 	find := fmt.Sprintf("[...document.querySelectorAll(%s)].find((e) => e.textContent === %s)", js(selector+" :is(a, button)"), js(action))
 	b.await(find)
+	b.do(evaluate(find + ".closest('.menu-items')?.previousElementSibling.click()"))
 	b.do(evaluate(find + ".focus(); document.activeElement.click()"))
 }
 
@@ -93,9 +94,9 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	if got := strings.Join(kinds, " "); got != "deadlock job job queue" {
 		t.Errorf("got the items %s", got)
 	}
-	w.await("!document.querySelector('.banner, .all-clear, .last-line')") // a viewer gets no output
+	w.await("!document.querySelector('.banner, .warning, .all-clear, .last-line')") // a viewer gets no output
 	w.openConcern(hangs)
-	w.await(says(".verdict", "1 more run is waiting for its lock") + " && !document.querySelector('.next-steps button')")
+	w.await(says(".verdict", "1 more run is waiting for its lock") + " && !document.querySelector('.next-steps .menu-items button')")
 	w.to("/")
 
 	w.expects("401") // a poll can follow the sign-out
@@ -127,11 +128,11 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	w.expects("/api/v1/problem?") // an alert that wasn't stored yet loses its page
 	w.actOn(hangs, "Stop…")
 	confirm("Stop and pause")
-	w.await("!document.querySelector('dialog, .next-steps button') && document.activeElement.id === 'main'")
+	w.await("!document.querySelector('dialog, .next-steps .menu-items button') && document.activeElement.id === 'main'")
 	w.to("/")
 	w.actOn(failed, "Pause…")
 	confirm("Pause job")
-	w.await("!document.querySelector('dialog, .next-steps button')")
+	w.await("!document.querySelector('dialog, .next-steps .menu-items button')")
 
 	// The run that has waited says why, and History opens its own entry.
 	w.to("/requests")
@@ -168,6 +169,19 @@ func TestTimingAnEarlierProblemLeadsToItsEvidenceInOneClick(t *testing.T) {
 	w.press("j")
 	w.press(enter)
 	w.await("location.hash.startsWith('#/problem?id=') && " + says(".key-lanes", "worker-1 import"))
+}
+
+func TestNoProblemsNeverStandsBelowManyTimeouts(t *testing.T) {
+	t.Parallel()
+	s, tokens := startSingle(t)
+	acquire(t, connect(t, s.Addr), "ledger", time.Minute)
+	w := openTab(t)
+	w.signIn(s, tokens["viewer"])
+	w.do(evaluate(changingAnswers("/problems", `(list) => {
+		Object.assign(list.requests?.total ?? {}, {requests: 45, timeouts: 44});
+		return {...list, rows: []};
+	}`)))
+	w.await(says(".unexplained", "44 of 45 requests timed out") + " && !document.querySelector('.all-clear')")
 }
 
 func TestOverviewShowsTheAgeOfTheLastBackup(t *testing.T) {

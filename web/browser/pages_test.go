@@ -74,6 +74,7 @@ func TestAllPagesInAllThemes(t *testing.T) {
 				w.keepScreenshot(p.name + "-" + th.name)
 				w.accessible(t, axe, th)
 			}
+			w.inWords(t)
 		})
 	}
 	w.t = t

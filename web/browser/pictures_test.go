@@ -17,14 +17,16 @@ const pictureWidth = 1360
 func savePictures(d *demo) {
 	d.resize(1000)
 	d.visit("/deploy", shownOn("deploy"))
+	d.enterHosts(3)
+	d.await("document.querySelector('.deploy .primary:enabled')")
 	d.savePicture("deploy")
 
 	// The key's page shows the first stock recount and half of the second. That is shortly before the flash sale and its warning.
 	d.resize(785)
 	d.to("/key?key=checkout")
-	const heldUp = `[...document.querySelectorAll('.queue li')].filter((li) => li.textContent.includes('stock-recount')).length`
 	d.await(says("main", `stock-recount held checkout for`))
-	d.await(heldUp + " >= 4 && " + says("main", `Renewed\s*[3-9] times`))
+	d.await("document.querySelectorAll('.queue li').length >= 4 && " + says(".queue", `stock-recount`) + " && " +
+		says("main", `Renewed\s*[3-9] times`))
 	d.savePicture("key")
 
 	d.resize(824)

@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
 	"github.com/ticketing-io/ticketing/client"
 )
 
@@ -80,7 +83,7 @@ func TestTimingAProblemHasAPageThatExplainsIt(t *testing.T) {
 	w.await("document.querySelector('.unknown-problem')")
 }
 
-func TestEightFailingJobsAreAllCurrentAndEachPagePausesItsOwn(t *testing.T) {
+func TestEightFailingJobsFormOneGroupAndEachPagePausesItsOwn(t *testing.T) {
 	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	for i := range 8 {
@@ -88,15 +91,24 @@ func TestEightFailingJobsAreAllCurrentAndEachPagePausesItsOwn(t *testing.T) {
 	}
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
-	w.await(`((rows) => {
-		const jobs = rows.filter((row) => !` + machineKinds + `.includes(row.dataset.kind));
-		const now = rows.filter((row) => row.matches('.current')).length;
-		const tally = document.querySelector('.problem-list .tally')?.textContent;
-		return jobs.length === 8 &&
-			jobs.every((row) => row.matches('.current') && /Failed with exit code 3/.test(row.innerText)) &&
-			tally === now + ' now, ' + (rows.length - now || 'none') + ' earlier';
-	})([...document.querySelectorAll('.problem-list li[data-row]:not(.neutral)')])`)
+	w.await(says(".group.current", "Job failed ?8 jobs") + " && !document.querySelector('[data-kind=job]')")
+	w.do(evaluate("document.querySelector('.group summary').focus()"))
+	w.press(enter)
+	w.await(`[...document.querySelectorAll('.group .current')].filter((row) => /exit code 3/.test(row.innerText)).length === 8`)
 	w.inspect("eight-failing-jobs", loadAxe(t))
-	w.actOn("nightly-7", "Pause…")
-	w.await(says("dialog", "nightly-7"))
+	w.clickMoving(".group li:last-child a.what")
+	w.await("document.querySelector('.menu-items button') && document.querySelectorAll('main .primary').length === 1")
+
+	t.Log("the menu works by keyboard, and its dialog returns the focus")
+	const opener = "document.querySelector('.more-actions > button')"
+	w.do(evaluate(opener + ".focus()"))
+	w.press(enter)
+	w.press(escape) // it must not leave the page
+	w.await("!document.querySelector(':popover-open')")
+	w.press(enter)
+	w.do(chromedp.KeyEvent(kb.ArrowDown))
+	w.press(enter)
+	w.await(says("dialog[open]", eval[string](w, "document.querySelector('h1 .key').textContent")))
+	w.press(escape)
+	w.await("!document.querySelector('dialog') && document.activeElement === " + opener)
 }

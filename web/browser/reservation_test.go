@@ -23,7 +23,7 @@ func TestAReservationShowsItsNoteAndItsEndAndIsReleasedAtOnce(t *testing.T) {
 	w.awaitText(note)
 	w.inspect("reservation-key", "")
 	for _, untrue := range []string{"Renewed", "unless renewed", "disconnected", "Stop…"} {
-		if strings.Contains(w.text(), untrue) {
+		if strings.Contains(eval[string](w, "document.body.textContent"), untrue) {
 			t.Errorf("the page says %q: %s", untrue, w.text())
 		}
 	}

@@ -140,7 +140,7 @@ func TestANotificationLeadsToTheReasonOfAFailure(t *testing.T) {
 	}
 	signIn("viewer")
 	w.awaitText("you need the operator role")
-	w.await("/^1 job (problem|incident)$/.test(document.querySelector('.strip .job-alerts')?.innerText)")
+	w.await("/^1 job needs attention$/.test(document.querySelector('.strip .job-alerts')?.innerText)")
 	if eval[bool](w, "/ledger|Pause…/.test(document.body.innerText)") {
 		t.Error("a viewer sees the output or an action")
 	}
@@ -224,7 +224,7 @@ func TestAHungJobIsStoppedAndPausedInOneDialog(t *testing.T) {
 	// The page of a key stops any holder that offers it, and explains why it can't stop another.
 	worker := runJob(t, s, "sleep 600", "worker")
 	w.to("/key?key=worker")
-	w.awaitText("Force release…")
+	w.await(says(".menu-items", "Force release…"))
 	w.button("Stop…")
 	w.fill(`dialog input[name="reason"]`, "a test")
 	w.button("Stop")

@@ -15,7 +15,7 @@ import (
 // awaitActions waits until the title of the page has exactly these buttons.
 func (b *tab) awaitActions(names ...string) {
 	b.t.Helper()
-	b.await("[...document.querySelectorAll('.title button')].map((b) => b.textContent).join() === " + js(strings.Join(names, ",")))
+	b.await("[...document.querySelectorAll('.title button:not(.more-actions > *)')].map((b) => b.textContent).join() === " + js(strings.Join(names, ",")))
 }
 
 // The console is a follower's, so that each right must survive the way to the leader.
@@ -51,7 +51,7 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 	w := openTab(t)
 	w.signIn(follower, bob)
 	const onlyOwn = "!/billing.eu.(ledger|invoices)/.test(document.querySelector('main').textContent)"
-	w.await("/^1 job (problem|incident)/.test(document.querySelector('.job-alerts')?.textContent)")
+	w.await("/^1 job needs attention/.test(document.querySelector('.job-alerts')?.textContent)")
 	w.awaitText("biling/old/")
 	w.inspect("team-overview", loadAxe(t))
 	for page, own := range map[string]string{"/": "ledger", "/jobs": "invoices", "/keys": "ledger", "/history": "invoices"} {

@@ -10,6 +10,7 @@ import {
   rate,
   times,
   whoText,
+  splitAtCode,
   splitAtQuantities,
 } from '../static/js/format.js';
 
@@ -97,4 +98,23 @@ test('number of times', () => {
 
 test('a number stays with its unit', () => {
   assert.deepEqual(splitAtQuantities('3 slots for 1.5 s.'), ['3 slots for ', '1.5 s', '.']);
+});
+
+test('advice is split at its commands and settings, and a key keeps its last character', () => {
+  const code = (/** @type {string} */ text) => splitAtCode(text).filter((_, i) => i % 2);
+  assert.deepEqual(code('Raise max_waiters, or find the key: ticketing locks list --contended'), [
+    'max_waiters',
+    'ticketing locks list --contended',
+  ]);
+  assert.deepEqual(code('Restore it: ticketing snapshot restore FILE. That ends all locks.'), [
+    'ticketing snapshot restore FILE',
+  ]);
+  assert.deepEqual(code("Stop it: ticketing locks stop --reason 'a. B, c' end."), [
+    "ticketing locks stop --reason 'a. B, c' end.",
+  ]);
+  assert.deepEqual(code('Run ticketing apply again, or ticketing generate pull BUNDLE --prefer NODE, and wait.'), [
+    'ticketing apply',
+    'ticketing generate pull BUNDLE --prefer NODE',
+  ]);
+  assert.deepEqual(code('Ticketing is down.'), []);
 });

@@ -40,18 +40,8 @@ test('links to other consoles omit the lost and unreachable ones', () => {
 });
 
 test('problems with the same hint are grouped', () => {
-  const down = { hint: 'Start the node.' };
-  assert.deepEqual(
-    groupByHint([
-      { message: 'no leader', hint: 'Wait.' },
-      { message: 'n2 is down', ...down },
-      { message: 'n3 is down', ...down },
-    ]),
-    [
-      { messages: ['no leader'], hint: 'Wait.' },
-      { messages: ['n2 is down', 'n3 is down'], hint: 'Start the node.' },
-    ],
-  );
+  const [leader, n2, n3] = [{ hint: 'Wait.' }, { hint: 'Start it.', id: 2 }, { hint: 'Start it.', id: 3 }];
+  assert.deepEqual(groupByHint([n2, leader, n3]), [[n2, n3], [leader]]);
 });
 
 test('a node is reported as behind only once a change has had time to reach it', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  grouped,
   adviceOf,
   chartRange,
   figuresOf,
@@ -64,10 +65,11 @@ test('a renamed key is drawn beside the old one, and a deadlock has the keys of 
 });
 
 test('a page says only once which limit to raise', () => {
+  const hints = (page) => adviceOf(page).map(({ hint }) => hint);
   const concern = { lines: [{ hint: 'Raise it.' }, { hint: 'Raise it.' }, {}] };
-  assert.deepEqual(adviceOf({ row: { kind: 'rejected', concern }, advice: 'Ask less.' }), ['Ask less.']);
-  assert.deepEqual(adviceOf({ row: { kind: 'rejected', concern } }), ['Raise it.']);
-  assert.deepEqual(adviceOf({ row: { kind: 'job', concern }, advice: 'Ask less.' }), ['Raise it.', 'Ask less.']);
+  assert.deepEqual(hints({ row: { kind: 'rejected', concern }, advice: 'Ask less.' }), ['Ask less.']);
+  assert.deepEqual(hints({ row: { kind: 'rejected', concern } }), ['Raise it.']);
+  assert.deepEqual(hints({ row: { kind: 'job', concern }, advice: 'Ask less.' }), ['Raise it.', 'Ask less.']);
 });
 
 test('a problem of jobs has no timeline of locks', () => {
@@ -86,4 +88,14 @@ test('a page offers one run, and the job if it has only one', () => {
   ]);
   assert.deepEqual(pages('job', ['a&b'], 'run?token=1'), ['run?token=1', 'job?key=a%26b']);
   assert.deepEqual(pages('job', ['a'], 'job?key=a'), ['job?key=a']);
+});
+
+test('only many equal problems of single jobs form a group, in the place of the first', () => {
+  const job = (/** @type {string} */ key, title = 'Job failed') => ({ kind: 'job', title, keys: [key] });
+  const stuck = ['w', 'x', 'y', 'z'].map((key) => ({ ...job(key, 'Stuck lock'), kind: 'queue' }));
+  const shape = (/** @type {ReturnType<typeof job>[]} */ rows) =>
+    grouped(rows).map((item) => item.flatMap((row) => row.keys).join(''));
+  assert.deepEqual(shape([job('a'), job('b'), job('c')]), ['a', 'b', 'c']);
+  const rows = [job('a'), job('l', 'Job late'), job('b'), { ...job('m'), keys: ['m', 'n'] }, job('c'), job('d')];
+  assert.deepEqual(shape([...rows, ...stuck]), ['abcd', 'l', 'mn', 'w', 'x', 'y', 'z']);
 });

@@ -1,18 +1,12 @@
 // The cause and the actions of a current problem, on its page and in the banner of a deadlock.
 import { html, Badge, Key } from './ui.js';
-import { Help } from './explain.js';
-import { count, keyText } from './format.js';
+import { Explain } from './explain.js';
+import { keyText } from './format.js';
 import { groupByHint } from './members.js';
+import { Advice, Command, Menu, Original, Sentence } from './parts/controls.js';
 import { PauseButton } from './pause.js';
 import { refreshHealth } from './state.js';
 import { StopButton } from './stop.js';
-
-/** Returns a text such as "3 open incidents, for 511 jobs", or ''. @param {Api.Attention} attention */
-export function incidentSummary({ causes }) {
-  if (!causes?.incidents) return '';
-  const open = causes.incidents === 1 ? '1 open incident' : `${count(causes.incidents)} open incidents`;
-  return `${open}, for ${causes.jobs === 1 ? '1 job' : `${count(causes.jobs)} jobs`}`;
-}
 
 /** @param {{list: Api.Concern[]}} props */
 export function Concerns({ list }) {
@@ -32,28 +26,36 @@ export function Concerns({ list }) {
   return html`<ul class="concerns">${items}</ul>`;
 }
 
+/** Says what is wrong and what to do. @param {{list: Api.Notice[], said?: Api.Notice}} props said: it stands above */
+export function Explained({ list, said }) {
+  /** @param {Api.Notice} notice */
+  const says = (notice) => html`${notice !== said && html`<b class="says"><${Sentence} text=${wordsOf(notice)} /></b>`}
+    <${Original} text=${notice.detail} />`;
+  return groupByHint(list).map((notices) => {
+    const [{ hint, advice, topic }] = notices;
+    return html`<div>${notices.map(says)}<${Advice} text=${hint} steps=${advice} /><${Explain} topic=${topic} /></div>`;
+  });
+}
+
+/** An older leader sends no summary. @param {Api.Notice} notice */
+export const wordsOf = ({ summary, message }) => summary ?? message;
+
 /** @param {{of: Api.Concern}} props */
 export function Cause({ of: item }) {
   const { lines, commands = [] } = item;
-  const texts = groupByHint(lines).map(
-    ({ messages, hint, topic }) => html`<p>
-      ${messages.map((message, i) => html`<span>${keyText(message)}${i === 0 && html`<${Help} topic=${topic} />`}</span>`)}
-      ${hint && html`<small>${keyText(hint)}</small>`}
-    </p>`,
-  );
   const sources = item.sources?.map(
-    (s) => html`<small>${keyText(s.client)} acquired "${keyText(s.key)}" in <code>${keyText(s.source)}</code></small>`,
+    (s) => html`<p>${keyText(s.client)} acquired "${keyText(s.key)}" in <code>${keyText(s.source)}</code></p>`,
   );
   const remedies = commands
     .slice(1) // the first link shows the same details
-    .map(({ text, command }) => html`<small>${text} <code>${keyText(command)}</code></small>`);
-  return html`<div class="concern-cause">
-    ${texts}${sources && html`<p>${sources}</p>`}${remedies.length > 0 && html`<p class="remedies">${remedies}</p>`}
-  </div>`;
+    .map(({ text, command }) => html`<div class="hint remedy">${text}<${Command} text=${keyText(command)} /></div>`);
+  return html`<div class="concern-cause"><${Explained} list=${lines} />${sources}${remedies}</div>`;
 }
 
 /** @param {{of: Api.Concern}} props */
 export function Actions({ of: { stop, pause } }) {
-  return html`<${StopButton} of=${stop} onDone=${refreshHealth} />
-    ${pause && html`<${PauseButton} of=${pause} onDone=${refreshHealth} />`}`;
+  return html`<${Menu}>
+    <${StopButton} of=${stop} onDone=${refreshHealth} />
+    ${pause && html`<${PauseButton} of=${pause} onDone=${refreshHealth} />`}
+  <//>`;
 }

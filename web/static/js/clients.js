@@ -5,6 +5,7 @@ import { byProgram } from './client-groups.js';
 import { portText, reasonText, UnknownNodes } from './connections.js';
 import { counted, useFirst } from './contention/text.js';
 import { count, duration, keyText } from './format.js';
+import { Menu, Original } from './parts/controls.js';
 import { matches } from './parts/match.js';
 import { pageOrder } from './parts/order.js';
 import { table } from './parts/table.js';
@@ -60,8 +61,9 @@ export function ClientList({ of: { clients, total, nodes, knows_locks: knowsLock
   const release = (/** @type {Row} */ row) =>
     row.held &&
     !row.clients &&
-    html`<button type="button" class="small" aria-label="Release the locks of ${keyText(row.name)}"
-      onClick=${() => setReleasing(row.name)}>Release…</button>`;
+    html`<${Menu} small label="Actions for ${keyText(row.name)}">
+      <button type="button" class="danger" onClick=${() => setReleasing(row.name)}>Release…</button>
+    <//>`;
   const list = table({
     label: 'Clients',
     rows,
@@ -139,7 +141,7 @@ export function Failures({ of: { failures, gaps, since_ms: since, nodes }, q }) 
       {
         name: 'Reason',
         kind: 'prose',
-        cell: (f) => html`${reasonText(f.reason)}<div class="muted detail">${keyText(f.error ?? '')}</div>`,
+        cell: (f) => html`${reasonText(f.reason)}<${Original} text=${keyText(f.error ?? '')} />`,
       },
       nodes.length > 1 && { name: 'Nodes', from: 'desktop', cell: (f) => f.nodes?.join(', ') },
       { name: 'Attempts', kind: 'num', cell: (f) => count(f.count) },

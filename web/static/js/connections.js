@@ -3,6 +3,7 @@ import { html, ClientLink, Name, Badge, Empty } from './ui.js';
 import { useFirst } from './contention/text.js';
 import { useAction } from './dialog.js';
 import { bytes, count, duration, hostOf, keyText, programOf, times, whoText } from './format.js';
+import { Menu, Original } from './parts/controls.js';
 import { answered, arrival, useApi } from './parts/data.js';
 import { matches } from './parts/match.js';
 import { table } from './parts/table.js';
@@ -50,7 +51,8 @@ export function UnknownNodes({ of: nodes = [] }) {
     .filter(({ error }) => error)
     .map(
       ({ id, error }) =>
-        html`<p class="unknown">The connections of node ${id} are <b>not known</b>, because ${error}.</p>`,
+        html`<div class="unknown">The connections of node ${id} are <b>not known</b>.
+          <${Original} text=${error} /></div>`,
     );
 }
 
@@ -126,7 +128,9 @@ export function Open({ list, empty, onAct }) {
         kind: 'actions',
         cell: (c) =>
           hasRole('admin') &&
-          html`<button type="button" class="small" onClick=${() => onAct(close(c))}>Close…</button>`,
+          html`<${Menu} small>
+            <button type="button" class="danger" onClick=${() => onAct(close(c))}>Close…</button>
+          <//>`,
       },
     ],
   });

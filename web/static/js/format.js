@@ -188,3 +188,20 @@ export function times(n) {
 export function splitAtQuantities(text) {
   return text.split(/(\b\d[\d.,]* (?:%|(?:µs|ms|s|min|h|d)\b))/);
 }
+
+/** Counts failed tries. @param {number} n */
+export function triesText(n) {
+  return `${count(n)} failed ${n === 1 ? 'try' : 'tries'}`;
+}
+
+const codeForms = [
+  /(?<=: )ticketing (?:'[^']*'|.)+?(?=\. [A-Z]|, [a-z]|$)/, // a command after a colon, to the end of its clause
+  /(?<=^|\s)ticketing [a-z-]+(?: [a-z-]+(?= [A-Z-]{2}))?(?: [A-Z]{2,}\b| --[a-z-]+)*/, // one within a sentence
+  /(?<=^|\s)(?:[a-z]+\.)?[a-z]+(?:_[a-z]+)+\b/, // a setting
+];
+const anyCode = new RegExp(`(${codeForms.map((form) => form.source).join('|')})`);
+
+/** Splits the server's advice so that the parts at odd positions are commands or settings. @param {string} text */
+export function splitAtCode(text) {
+  return text.split(anyCode);
+}

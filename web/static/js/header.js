@@ -1,11 +1,10 @@
 // The header of every page, and the server's state for screen readers.
 import { useEffect, useState } from '../vendor/hooks.mjs';
 import { html, Badge, Name } from './ui.js';
-import { incidentSummary } from './attention.js';
 import { clock, count, duration } from './format.js';
 import { hasOnlyPastRejections } from './health.js';
 import { href, lastUpdate, outage, overview, serverProblem, stale, thisNode } from './state.js';
-import { chosenTeam } from './team.js';
+import { needingAttention } from './jobs.js';
 import { SearchBox } from './search.js';
 import { pageRange, RangePicker, setPageRange } from './parts/range-picker.js';
 
@@ -28,36 +27,15 @@ function serverState() {
   if (!health) return { tone: '', text: 'connecting' };
   if (hasOnlyPastRejections(health)) return { tone: 'warn', text: 'recent rejections' };
   const { tone, text } = health.warnings && health.state === 'healthy' ? states.degraded : states[health.state];
-  // It names its subject, because the badge beside it can count the incidents of jobs.
+  // It names its subject, because the badge beside it is about the jobs.
   return { tone, text: `${thisNode.value?.clustered ? 'cluster' : 'server'} ${text}` };
-}
-
-/** Counts what is wrong with jobs by its causes. Open incidents come first, because a pager has them. */
-function jobAlerts() {
-  const team = chosenTeam();
-  const attention = (team ?? overview.value?.data)?.attention;
-  const jobs = team ? team.alerts : overview.value?.data.health.jobs;
-  const causes = attention?.causes;
-  if (attention && causes?.incidents) {
-    const short = causes.incidents === 1 ? '1 job incident' : `${count(causes.incidents)} job incidents`;
-    return { tone: 'bad', short, rest: '', message: incidentSummary(attention) };
-  }
-  if (!jobs) return undefined;
-  if (causes?.others) {
-    const short = causes.others === 1 ? '1 job problem' : `${count(causes.others)} job problems`;
-    return { tone: 'warn', short, rest: '', message: jobs.message };
-  }
-  const [short, verb] = jobs.alerting === 1 ? ['1 job', 'needs'] : [`${count(jobs.alerting)} jobs`, 'need'];
-  return { tone: 'bad', short, rest: ` ${verb} attention`, message: jobs.message };
 }
 
 /** A healthy server says nothing about its jobs, so they have a badge of their own. */
 function JobAlerts() {
-  const alerts = jobAlerts();
+  const alerts = needingAttention();
   if (!alerts || stale.value) return null;
-  return html`<a class="job-alerts" href=${href('/')} title=${alerts.message}>
-    <${Badge} kind=${alerts.tone}><span>${alerts.short}<span class="wide">${alerts.rest}</span></span></${Badge}>
-  </a>`;
+  return html`<a class="job-alerts" href=${href('/')}><${Badge} kind=${alerts.tone}>${alerts.text}</${Badge}></a>`;
 }
 
 /** Describes the node that serves this console. In a cluster, the data comes from the leader. */
@@ -104,7 +82,7 @@ function announcement() {
   if (!health || !locks) return '';
   const parts = [
     serverState().text,
-    jobAlerts()?.message,
+    needingAttention()?.text,
     `${count(locks.held)} locks held`,
     `${count(locks.waiters)} waiters`,
   ];

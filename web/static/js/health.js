@@ -1,9 +1,7 @@
 // The banners above every page but Overview if there is a problem, with hints and links to other consoles.
-import { useState } from '../vendor/hooks.mjs';
 import { html, Empty, Trouble } from './ui.js';
-import { Concerns } from './attention.js';
-import { Explain } from './explain.js';
-import { clock, keyText } from './format.js';
+import { Concerns, Explained, wordsOf } from './attention.js';
+import { clock, count } from './format.js';
 import {
   isNodeLost,
   lastUpdate,
@@ -17,16 +15,18 @@ import {
   refusedRequests,
   href,
 } from './state.js';
-import { otherConsoles, groupByHint } from './members.js';
+import { otherConsoles } from './members.js';
+import { Sentence, Warning } from './parts/controls.js';
 import { consoleLink } from './signin/provider.js';
 
-/** The maximum number of problems in a banner. The page Cluster shows all members. */
-const shownProblems = 3;
+/** The maximum number of deadlocks in a banner. */
+const shownDeadlocks = 3;
 
-/** The kinds of notices about the load. Overview explains them, so their banner starts folded. */
-const limitKinds = ['limit_reached', 'refused_work'];
-
-const phone = matchMedia('(max-width: 760px)');
+/** The notices that another page explains, by the start of their names. */
+const leads = [
+  { names: /^(unavailable|node|nonvoter|quorum|network)\b/, path: '/cluster', text: 'Show the nodes' },
+  { names: /^limit\b/, path: '/', text: 'Show the cause on Overview' },
+];
 
 /** The limits that a burst of requests reaches. The others, such as that of the connections, tend to stay full. */
 const burstLimits = ['limit/acquires', 'limit/keys', 'limit/waiters', 'limit/key_waiters'];
@@ -66,71 +66,44 @@ export function Notices() {
   const { deadlocks = [], warnings = [], advisories = [] } = health;
   const problems = [...health.problems.slice(0, health.problems.length - deadlocks.length), ...warnings];
   const needsAttention = problems.length > 0 && !hasOnlyPastRejections(health);
+  const isDown = health.state === 'unavailable';
   return [
-    needsAttention &&
-      html`<${Problems} key=${health.state} list=${problems} unavailable=${health.state === 'unavailable'} />`,
-    advisories.length > 0 && html`<${Advisories} list=${advisories} />`,
+    needsAttention && html`<${Problems} key=${isDown} label="Health" list=${problems} isDown=${isDown} />`,
+    advisories.length > 0 && html`<${Problems} label="Warnings" list=${advisories} />`,
     deadlocks.length > 0 && html`<${Deadlocks} list=${deadlocks} attention=${attention} />`,
     feedTrouble,
   ];
 }
 
 /**
- * A banner that can be folded to one line. It stays so on all pages, until its problems are gone.
- * On a phone it starts folded, unless it is about an outage.
- * @param {{label: string, title: string, gist: string, bad?: boolean, folded?: boolean, children: Content}} props
- *   gist: shown when folded; folded: whether it starts folded
+ * Names the first problem, and opens to all of them. During an outage it starts open, because the page has little else.
+ * @param {{label: string, list: Api.Notice[], isDown?: boolean}} props
  */
-function Banner({ label, title, gist, bad = false, folded = phone.matches, children }) {
-  const [open, setOpen] = useState(bad || !folded);
-  const toggled = (/** @type {Event & {currentTarget: HTMLDetailsElement}} */ event) =>
-    setOpen(event.currentTarget.open);
-  return html`<details class="banner problems ${bad ? 'bad' : ''}" aria-label=${label} open=${open} onToggle=${toggled}>
-    <summary><h2>${title}</h2> <span>${keyText(gist)}</span></summary>
-    <div>${children}</div>
-  </details>`;
-}
-
-/** @param {{list: Api.Notice[], unavailable: boolean}} props */
-function Problems({ list, unavailable }) {
-  const items = groupByHint(list.slice(0, shownProblems)).map(
-    ({ messages, hint, topic }) => html`<li key=${messages[0]}>
-      ${messages.map((message) => html`<span class="says">${keyText(message)}.</span> `)}
-      <small>${hint} <${Explain} topic=${topic} /></small>
-    </li>`,
-  );
-  const more = list.length - shownProblems;
-  const linksToMembers = overview.value?.data.node.clustered && currentPage().path !== '/cluster';
-  const title = unavailable ? 'No locks are granted' : 'Needs attention';
-  const isAboutLimits = list.every(({ kind = '' }) => limitKinds.includes(kind));
-  const members =
-    linksToMembers && html`<a href=${href('/cluster')}>${more > 0 ? `${more} more: show` : 'Show'} all members</a>`;
-  return html`<${Banner} key=${isAboutLimits} label="Health" title=${title} gist=${list[0].message} bad=${unavailable}
-    folded=${isAboutLimits || phone.matches}>
-    <ul>${items}</ul>
-    ${isAboutLimits ? html`<a href=${href('/')}>Show the cause on Overview</a>` : members}
-  </${Banner}>`;
-}
-
-/** @param {{list: Api.Notice[]}} props */
-function Advisories({ list }) {
-  const items = list.map(
-    ({ message, hint, topic }) => html`<li>
-      <span class="says">${keyText(message)}.</span> <small>${hint} <${Explain} topic=${topic} /></small>
-    </li>`,
-  );
-  return html`<${Banner} label="Warnings" title="Warning" gist=${list[0].message}><ul>${items}</ul></${Banner}>`;
+function Problems({ label, list, isDown = false }) {
+  const [first, ...others] = list;
+  const lead = leads.find(({ names, path }) => path !== currentPage().path && names.test(first.name ?? ''));
+  const title = isDown ? 'No locks are granted' : (first.title ?? 'Warning');
+  const says = html`<b>${title}:</b> <${Sentence} text=${wordsOf(first)} />
+    ${others.length > 0 && html`<span class="others"> +${count(others.length)} more</span>`}`;
+  return html`<div class="problems">
+    <${Warning} label=${label} says=${says} tone=${isDown ? 'bad' : 'warn'} open=${isDown}>
+      <${Explained} list=${list} said=${first} />
+      ${lead && html`<a class="button" href=${href(lead.path)}>${lead.text}</a>`}
+    <//>
+  </div>`;
 }
 
 /** @param {{list: NonNullable<Api.Health['deadlocks']>, attention?: Api.Attention}} props */
 function Deadlocks({ list, attention }) {
   const items = attention?.items.filter(({ kind }) => kind === 'deadlock') ?? [];
-  const more = list.length - shownProblems;
-  const title = list.length === 1 ? 'Deadlock' : 'Deadlocks';
-  return html`<${Banner} label="Deadlocks" title=${title} gist=${list.map(({ key }) => key).join(', ')}>
-    <${Concerns} list=${items.slice(0, shownProblems)} />
-    ${more > 0 && html`<small>${more} more: see <code>ticketing status</code></small>`}
-  </${Banner}>`;
+  const keys = list.map(({ key }) => key).join(', ');
+  const says = html`<b>${list.length === 1 ? 'Deadlock' : 'Deadlocks'}:</b> <${Sentence} text=${keys} />`;
+  return html`<div class="problems">
+    <${Warning} label="Deadlocks" says=${says}>
+      <${Concerns} list=${items.slice(0, shownDeadlocks)} />
+      ${list.length > shownDeadlocks && html`<a href=${href('/')}>Show all on Overview</a>`}
+    <//>
+  </div>`;
 }
 
 /** Takes the place of locks, jobs and queues while they are unknown. */

@@ -2,7 +2,8 @@
 import { html, Badge } from './ui.js';
 import { Explain } from './explain.js';
 import { count, duration, keyText, moment } from './format.js';
-import { href } from './state.js';
+import { href, overview } from './state.js';
+import { chosenTeam } from './team.js';
 
 /** The states, the most urgent first, with their colours. @type {Record<string, string>} */
 export const states = {
@@ -107,6 +108,17 @@ export function ExplainState({ of }) {
   return html`<${Explain} topic="state-${of}">What “${words(of)}” means</${Explain}>`;
 }
 
+/** The one count of the header, Overview and Jobs: the jobs that are in a bad state or have an open incident. */
+export function needingAttention() {
+  const team = chosenTeam();
+  const causes = (team ?? overview.value?.data)?.attention?.causes;
+  const alerts = team ? team.alerts : overview.value?.data.health.jobs;
+  const n = causes ? causes.jobs + causes.others : alerts?.alerting;
+  if (!n) return undefined;
+  const text = n === 1 ? '1 job needs attention' : `${count(n)} jobs need attention`;
+  return { text, tone: causes?.incidents === 0 ? 'warn' : 'bad' };
+}
+
 /** The card of the overview. @param {{counts?: Api.JobCounts}} props */
 export function JobsCard({ counts = {} }) {
   const links = Object.keys(states)
@@ -117,7 +129,7 @@ export function JobsCard({ counts = {} }) {
       </a>`,
     );
   return html`<section class="card job-states">
-    <h2>Jobs</h2>
+    <h2>${needingAttention()?.text ?? 'Jobs'}</h2>
     ${links.length > 0 ? links : html`<span class="muted">none yet</span>`}
     <a class="more" href=${href('/jobs')}>${links.length > 0 ? 'Show all jobs' : 'How to add one'}</a>
   </section>`;

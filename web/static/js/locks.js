@@ -5,6 +5,7 @@ import { count, duration } from './format.js';
 import { renewalNote, timed } from './feed-rows.js';
 import { feed, href, outage, overview, serverNow, tick } from './state.js';
 import { chosenTeam, managesKey, mineParameter, onlyMine } from './team.js';
+import { Command } from './parts/controls.js';
 import { useApi } from './parts/data.js';
 import { table } from './parts/table.js';
 
@@ -54,7 +55,7 @@ export function NoLocks({ title = 'No locks yet' }) {
   }
   return html`<${Empty} title=${title}>
     <p>To acquire a lock, run this in the directory that contains the program:</p>
-    <code class="command">./ticketing run nightly-report -- sleep 30</code>
+    <${Command} text="./ticketing run nightly-report -- sleep 30" />
   <//>`;
 }
 
@@ -79,13 +80,12 @@ function Counts({ of: data }) {
 
 /** @param {Timed} row @param {boolean} hasStandbys @returns {Cells} */
 function activeCells(row, hasStandbys) {
-  const source = row.source && html`<div class="acquired-in muted wider" title=${row.source}>${row.source}</div>`;
   const waiters = hasStandbys
     ? html`<span class="muted" title="A standby takes over if the holder fails">${count(row.waiters)} on standby</span>`
-    : html`<b>${count(row.waiters)}</b> <span class="muted wide">for up to ${duration(row.oldest_wait_ms)}</span>`;
+    : html`<b>${count(row.waiters)}</b> <span class="muted wider">for up to ${duration(row.oldest_wait_ms)}</span>`;
   return {
     key: row.key,
-    holder: html`<div class="who"><${KeyState} of=${row} /></div>${source}`,
+    holder: html`<div class="who"><${KeyState} of=${row} /></div>`,
     heldFor: row.held ? duration(row.held_for_ms) : '–',
     lease: html`<${LeaseLeft} of=${row} />`,
     waiters: row.waiters > 0 && waiters,
@@ -98,7 +98,8 @@ function releasedCells(key, last) {
     key,
     holder: html`<${Who} of=${last} brief />`,
     heldFor: duration(last.held_for_ms),
-    lease: html`<${Result} of=${{ ...last, kind: last.end }} /> <span class="muted wide">${duration(last.ago_ms)} ago</span>`,
+    lease: html`<${Result} of=${{ ...last, kind: last.end }} />${' '}
+      <span class="muted wider">· ${duration(last.ago_ms)} ago</span>`,
   };
 }
 

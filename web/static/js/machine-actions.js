@@ -4,6 +4,7 @@ import { html, Name } from './ui.js';
 import { post, Problem } from './api.js';
 import { ActionDialog } from './dialog.js';
 import { count, keyText } from './format.js';
+import { Menu } from './parts/controls.js';
 import { useApi } from './parts/data.js';
 import { defaultPause, outlasts, PauseField, pauseText, ShortenField } from './pause.js';
 import { mayOperate } from './team.js';
@@ -66,7 +67,7 @@ export function MachineActions({ machine, onDone }) {
     all.reload();
     onDone();
   };
-  return html`${button('pause', 'Pause…')}${button('resume', 'Resume…')}${button('forget', 'Forget…')}
+  return html`${button('pause', 'Pause…')}${button('resume', 'Resume…')}<${Menu}>${button('forget', 'Forget…')}<//>
     ${open && html`<${MachineDialog} machine=${machine} ...${open} onClose=${close} />`}`;
 }
 

@@ -42,15 +42,9 @@ export function withoutBriefLag(health, lasted) {
 
 /**
  * Groups problems by their hint, so that each hint is shown once.
- * @param {{message: string, hint: string, topic?: string}[]} problems
+ * @template {{hint: string}} Notice @param {Notice[]} problems @returns {Notice[][]}
  */
 export function groupByHint(problems) {
-  /** @type {{messages: string[], hint: string, topic?: string}[]} */
-  const list = [];
-  for (const p of problems) {
-    const same = list.find((other) => other.hint === p.hint);
-    if (same) same.messages.push(p.message);
-    else list.push({ messages: [p.message], hint: p.hint, ...(p.topic && { topic: p.topic }) });
-  }
-  return list;
+  const hints = new Set(problems.map(({ hint }) => hint));
+  return [...hints].map((hint) => problems.filter((problem) => problem.hint === hint));
 }

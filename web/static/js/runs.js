@@ -106,7 +106,7 @@ export function RunStrip({ of: job }) {
   </span>`;
 }
 
-/** Explains the marks that some runs have. @param {{runs: Api.JobRun[], children: Content}} props */
+/** Explains the marks that some runs have. @param {{runs: Api.JobRun[], children?: Content}} props */
 export function RunLegend({ runs, children }) {
   const used = new Set(runs.map(markOf).map((mark) => (mark in tones ? mark : 'failed')));
   const entries = Object.keys(tones)
@@ -128,9 +128,9 @@ export function Durations({ of: job, runs }) {
   // A limit far above all runs would flatten their bars, so it is left out.
   const showsLimit = slowAfter > 0 && slowAfter <= 3.5 * longest(runs);
   const scale = roundUp(Math.max(longest(runs), showsLimit ? slowAfter : 0));
-  const places = Math.max(stripRuns, runs.length);
+  const places = runs.length;
   const timeAt = (/** @type {number} */ part) => {
-    const index = Math.round(part * places - 0.5) - (places - runs.length);
+    const index = Math.round(part * places - 0.5);
     return Date.parse(runs[Math.max(0, Math.min(runs.length - 1, index))].start);
   };
 

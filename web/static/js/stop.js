@@ -40,14 +40,13 @@ const ownEndings = new Map([
  * @param {object} props
  * @param {Target} [props.of] missing while nothing runs
  * @param {Target[]} [props.others] further runs that the dialog offers
- * @param {boolean} [props.small]
  * @param {() => void} props.onDone
  */
-export function StopButton({ of, others = [], small = false, onDone }) {
+export function StopButton({ of, others = [], onDone }) {
   const [targets, setTargets] = useState(/** @type {Target[]} */ ([]));
   const offered = of && mayOperate(of.key);
   const open = () => setTargets(of ? [of, ...others] : []);
-  const button = html`<button type="button" class=${small ? 'small' : 'danger'} onClick=${open}>Stop…</button>`;
+  const button = html`<button type="button" class="danger" onClick=${open}>Stop…</button>`;
   const stoppable = targets.filter((target) => target.stoppable);
   const close = () => setTargets([]);
   const dialog =

@@ -30,7 +30,8 @@ export function TraceChart({ of: listed, received, range }) {
   const label = `${counted(traces.length, 'trace')} of up to ${duration(longest)}`;
   return html`<section class="card trace-chart">
     <header>
-      <h2>Durations</h2><span class="muted">Only the listed traces are drawn. Failures are red diamonds.</span>
+      <h2>Durations</h2><span class="muted">of the listed traces</span>
+      ${traces.some((trace) => trace.failure) && html`<span class="more"><i class="failure" /> failed</span>`}
     </header>
     <${Scrub} label="Traces" timeAt=${timeAt}>
       <${ValueAxis} of=${scale} />

@@ -2,8 +2,9 @@
 import { h, Fragment } from '../vendor/preact.mjs';
 import { useEffect, useState } from '../vendor/hooks.mjs';
 import htm from '../vendor/htm.mjs';
-import { count, duration, hostOf, keyParts, keyText, programOf, running, whoText } from './format.js';
-import { resultOf, unlimited } from './outcome.js';
+import { count, duration, hostOf, keyParts, keyText, programOf, running, splitAtCode, whoText } from './format.js';
+import { wordsOf } from './events.js';
+import { unlimited } from './outcome.js';
 import { renewalNote } from './feed-rows.js';
 import { useFit } from './parts/fit.js';
 import { shortKey, shortName } from './shorten.js';
@@ -117,18 +118,18 @@ function stateText({ holders, slots = 1, paused, cooldown_ms, in_progress }) {
 
 /**
  * The result of an acquire or a grant. The normal cases have no highlight.
- * @param {{of: Parameters<typeof resultOf>[0]}} props
+ * @param {{of: {kind: string, words?: Api.Words, exit_code?: number, signal?: number}}} props
  */
 export function Result({ of }) {
-  const { name, tone, means, code } = resultOf(of);
-  const css = tone && of.kind !== 'granted' ? `kind ${tone}` : 'muted';
+  const { title, tone, text } = wordsOf(of);
+  const code = of.exit_code ? `exit code ${of.exit_code}` : of.signal && `signal ${of.signal}`;
   const detail = code && html` <span class="muted detail">${code}</span>`;
-  return html`<span class=${css} title=${means || keyText(of.text ?? '')}>${name}</span>${detail}`;
+  return html`<span class=${tone ? `kind ${tone}` : 'muted'} title=${keyText(text)}>${title}</span>${detail}`;
 }
 
 /** Why a client is still waiting, as the server says. @param {{of: {cause?: Api.WaitCause, standby?: boolean}}} props */
 export function WaitCause({ of: { cause, standby } }) {
-  const parts = [standby && 'as a standby', cause && `because ${keyText(cause.text)}`].filter(Boolean);
+  const parts = [standby && 'waiting to take over', cause && `because ${keyText(cause.text)}`].filter(Boolean);
   return parts.length > 0 && html`<div class="muted detail cause">${parts.join(', ')}</div>`;
 }
 
@@ -146,7 +147,7 @@ export function Elapsed({ from }) {
   return html`<span>${running(serverNow() - from)}</span>`;
 }
 
-/** @param {{title: string, head?: Content, question: Content, children?: Content}} props head: shown instead of the title */
+/** @param {{title: string, head?: Content, question?: Content, children?: Content}} props head: shown instead of the title */
 export function Title({ title, head = title, question, children }) {
   useEffect(() => {
     document.title = `${title} · Ticketing`;
@@ -204,7 +205,8 @@ function hintOf({ code, leader, unknownParameter, hint }) {
 /** @param {{of: import('./api.js').Problem}} props */
 export function Trouble({ of }) {
   const forbidden = of.status === 403;
+  const hint = splitAtCode(hintOf(of) ?? '').map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
   return html`<div class="banner ${forbidden ? '' : 'bad'}" role="alert">
-    <span class="says">${forbidden ? 'Access denied' : of.message}</span> <small>${hintOf(of)}</small>
+    <span class="says">${forbidden ? 'Access denied' : of.message}</span> <small>${hint}</small>
   </div>`;
 }

@@ -100,7 +100,6 @@ export function Charts({ of: report, title = 'Over time', only, children }) {
   return html`<section class="card over-time">
     <header>
       <h2>${title}</h2>
-      <span class="muted">Drag to narrow the time range</span>
       <a class="more" href=${href('/history', fixedParams(from, to))}>History of this time</a>
     </header>
     ${children}

@@ -2,7 +2,7 @@
 import { useState } from '../../vendor/hooks.mjs';
 import { html, Name } from '../ui.js';
 import { keyText } from '../format.js';
-import { longWait } from '../history/words.js';
+import { longWait } from '../history/entry.js';
 import { table } from '../parts/table.js';
 import {
   clientLink,
@@ -44,11 +44,6 @@ function causeCell({ cause, holder, clients }) {
 function waitersText({ waiters }) {
   const rest = waiters.length - namedWaiters;
   return waiters.slice(0, namedWaiters).map(keyText).join(', ') + (rest > 0 ? ` and ${rest} more` : '');
-}
-
-/** @param {Api.ProgramCause} row */
-function waitingCell({ wait_ms: ms, waiters }) {
-  return html`${span(ms)}${waiters.length > 1 && html`<div class="muted detail">across ${waiters.length} programs</div>`}`;
 }
 
 /** @typedef {{of: Api.Contention, pattern: string, program: string, clients: Api.RequestRow[]}} Props clients: the program's */
@@ -115,7 +110,7 @@ export function Waiting(props) {
       {
         name: 'Waiting',
         kind: 'num',
-        cell: waitingCell,
+        cell: (row) => span(row.wait_ms),
         help: 'The time of all waiters together, including unfinished waits but not standbys',
       },
       { name: 'Share', kind: 'num', from: 'tablet', cell: (row) => percent(row.share) },

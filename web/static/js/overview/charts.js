@@ -3,6 +3,7 @@ import { html } from '../ui.js';
 import { counted } from '../contention/text.js';
 import { count, percent, perSecond, span } from '../format.js';
 import { waiterCounts } from '../locks.js';
+import { Sentence } from '../parts/controls.js';
 import { useApi } from '../parts/data.js';
 import { presets } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
@@ -27,8 +28,8 @@ export function Charts({ of: list, requests, at }) {
   return html`<div class="vitals data">
     ${figures.map(
       ({ name, link, figure, note, ...chart }) => html`<section class="card" key=${name}>
-        <h2><a href=${link}>${name}</a></h2>
-        <p><b>${figure}</b> <span class="muted">${note}</span></p>
+        <header><h2><a href=${link}>${name}</a></h2>${'aside' in chart && chart.aside}</header>
+        <p><b>${figure}</b> <span class="muted"><${Sentence} text=${note} /></span></p>
         <${Trend} label=${name} ...${common} ...${chart} />
       </section>`,
     )}
@@ -58,11 +59,11 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
   const hasTries = total.failed_tries > 0;
 
   const refusals = [
-    total.timeouts > 0 && `${count(total.timeouts)}\u00a0timed\u00a0out`,
-    total.rejected > 0 && `${count(total.rejected)}\u00a0rejected`,
+    total.timeouts > 0 && `${count(total.timeouts)} timed out`,
+    total.rejected > 0 && `${count(total.rejected)} rejected`,
   ];
-  const commit = html`<a class="commit" href=${href('/cluster')} title="The time to store a grant, p99">
-    The server adds ${span(total.commit.p99_ms)}
+  const commit = html`<a class="commit wide" href=${href('/cluster')} title="The time to store a grant, p99">
+    server adds <span class="quantity">${span(total.commit.p99_ms)}</span>
   </a>`;
   const figures = [
     {
@@ -88,7 +89,8 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
     {
       name: 'Wait time',
       figure: span(total.wait.p99_ms),
-      note: html`p99, longest ${span(total.wait.max_ms)}${total.commit.max_ms > 0 && commit}`,
+      note: `p99, longest ${span(total.wait.max_ms)}`,
+      aside: total.commit.max_ms > 0 && commit,
       text: span,
       scaleFor: scales.duration,
       least: 10,
@@ -111,7 +113,7 @@ function waiterFigure({ data, at }, { from_ms: from, to_ms: to }, offset) {
   const end = Math.max(0, Math.ceil((to - start) / step));
   const known = values.slice(first, end).filter((value) => value !== null);
   const peak = known.length > 0 ? Math.max(...known) : undefined;
-  const now = onStandby > 0 ? `now, and ${count(onStandby)} on standby` : 'now';
+  const now = onStandby > 0 ? `now, ${count(onStandby)} on standby` : 'now';
   const [waiters, note] = pageRange().since ? [waiting, now] : [peak, 'at the peak'];
   return {
     name: chosenTeam() ? 'Waiters in all namespaces' : 'Waiters',

@@ -4,6 +4,7 @@ import { count, duration, keyText } from '../format.js';
 import { timed } from '../feed-rows.js';
 import { back, feed, currentPage } from '../state.js';
 import { useKeys } from '../keyboard.js';
+import { Menu } from '../parts/controls.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
 import { TimelineList, useTimelineRange, useTimeline } from '../timeline.js';
@@ -34,8 +35,8 @@ export function ClientPage() {
     (d) => html`<div class="grid">${held(d.held, answer.at)}${waiting(d.waiting)}</div>`,
   );
   const head = html`<${Name} of=${name} whole />`;
-  return html`<${Title} title=${keyText(name)} head=${head} question="Its locks, waits and connections">
-      ${mayRelease && html`<${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload} />`}
+  return html`<${Title} title=${keyText(name)} head=${head}>
+      ${mayRelease && html`<${Menu}><${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload} /><//>`}
     </${Title}>
     <div class="leading"><${Problems} program=${name} /><${HoldsCard} of=${timeline.holds} by="pattern" /></div>
     ${hasPileUps && html`<${ClientWaits} of=${timeline} name=${name} />`}

@@ -1,22 +1,26 @@
 import { useRef } from '../../vendor/hooks.mjs';
 import { html, Badge, Title, Key, Name, Empty } from '../ui.js';
+import { counted } from '../contention/text.js';
 import { count, duration, keyText } from '../format.js';
 import { changeParams, currentPage, href } from '../state.js';
+import { Command, Sentence } from '../parts/controls.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { rangeParams, rangeText } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { Explain } from '../explain.js';
-import { JobState, states, words, at, ago, currentRuns, reason, schedule, until } from '../jobs.js';
+import { JobState, states, words, at, ago, currentRuns, needingAttention, reason, schedule, until } from '../jobs.js';
 import { JobName, LabeledKey, withFile } from '../job-label.js';
 import { LineParts, StateBar, machineCount } from '../lines.js';
 import { MachineActions } from '../machine-actions.js';
 import { silence } from '../machines.js';
 import { RunLegend, RunStrip } from '../runs.js';
 import { mineParameter, onlyMine } from '../team.js';
-import { zoneName } from '../zone.js';
 
 const pageRows = '50';
+
+/** The server pages only forward. So the parameter after has the cursors of all earlier pages, joined by this. */
+const cursorSeparator = '\n';
 
 /** @typedef {{machine: string, line: string}} Subject what the page shows; with neither, all jobs */
 
@@ -24,7 +28,16 @@ export function Jobs() {
   const names = ['q', 'state', 'after', 'machine', 'line'];
   const [q, state, after, machine, line] = names.map((name) => currentPage().query.get(name) ?? '');
   const subject = { machine, line };
-  const query = { search: q, state, after, ...subject, limit: pageRows, ...mineParameter(), group: 'line' };
+  const cursors = after ? after.split(cursorSeparator) : [];
+  const query = {
+    search: q,
+    state,
+    after: cursors.at(-1),
+    ...subject,
+    limit: pageRows,
+    ...mineParameter(),
+    group: 'line',
+  };
   const answer = useApi('/jobs', query, 2000);
   const last = useRef(answer.data); // the filters stay while another list loads
   last.current = answer.data ?? last.current;
@@ -34,8 +47,8 @@ export function Jobs() {
   const filters = Object.keys(states)
     .filter((s) => found[s] || s === state)
     .map(
-      (s) => html`<button type="button" class="small" key=${s} aria-pressed=${s === state ? 'true' : 'false'}
-        onClick=${() => changeParams({ after: '', state: s === state ? '' : s })}>
+      (s) => html`<button type="button" class="chip ${states[s]}" data-state=${s} key=${s}
+        aria-pressed=${s === state} onClick=${() => changeParams({ after: '', state: s === state ? '' : s })}>
         ${count(found[s] ?? 0)} ${words(s)}
       </button>`,
     );
@@ -46,16 +59,17 @@ export function Jobs() {
       <section class="card flush">
         ${entries.length === 0 ? nothing : html`<${JobList} entries=${entries} subject=${subject} filter=${{ q, state }} />`}
       </section>
-      <${Pager} filter=${{ ...subject, q, state }} after=${after} next=${list.next} />`;
+      <${Pager} filter=${{ ...subject, q, state }} cursors=${cursors} next=${list.next} />`;
   });
   const { data } = answer;
+  const page = (after || data?.next) && `, page ${count(cursors.length + 1)}`;
   const hasJobs = Object.values(counts).some(Boolean);
   return html`<${Heading} of=${subject} counts=${counts}>
       ${machine && !line && hasJobs && html`<${MachineActions} key=${machine} machine=${machine} onDone=${answer.reload} />`}
     </${Heading}>
     <div class="toolbar">
       ${filters}${!machine && !line && html`<${FailedRuns} q=${q} />`}
-      ${data && data.total > 0 && html`<span class="count">${shownText(data)}</span>`}
+      ${data && data.total > 0 && html`<span class="count">${counted(data.matched, 'job')}${page}</span>`}
     </div>
     ${content}`;
 }
@@ -72,17 +86,15 @@ function AlsoFailed({ counts = {}, filter }) {
   return links.length > 0 && html`<p class="also-failed">The last run also failed for ${links}.</p>`;
 }
 
-/** For each page that the user has turned to, the cursor of the one before it. The server pages only forward. */
-const previousPages = /** @type {Map<string, string>} */ (new Map());
-
-/** @param {{filter: Record<string, string>, after: string, next: string}} props */
-function Pager({ filter, after, next }) {
-  const page = (/** @type {string} */ cursor) => href('/jobs', { ...filter, after: cursor });
-  const previous = previousPages.get(after);
+/** @param {{filter: Record<string, string>, cursors: string[], next: string}} props */
+function Pager({ filter, cursors, next }) {
+  /** @param {string} text @param {string[]} list */
+  const link = (text, list) =>
+    html`<a class="button" href=${href('/jobs', { ...filter, after: list.join(cursorSeparator) })}>${text}</a>`;
   return html`<div class="toolbar below">
-    ${after && html`<a class="button" href=${page('')}>First page</a>`}
-    ${previous !== undefined && html`<a class="button" href=${page(previous)}>Previous page</a>`}
-    ${next && html`<a class="button" href=${page(next)} onClick=${() => previousPages.set(next, after)}>Next page</a>`}
+    ${cursors.length > 1 && link('First page', [])}
+    ${cursors.length > 0 && link('Previous page', cursors.slice(0, -1))}
+    ${next && link('Next page', [...cursors, next])}
   </div>`;
 }
 
@@ -91,22 +103,12 @@ function entriesOf(list) {
   return list.entries ?? list.rows.map((job) => ({ job }));
 }
 
-/** @param {Api.Jobs} list */
-function shownText(list) {
-  const entries = entriesOf(list);
-  if (!entries.some((e) => e.line)) return `${count(entries.length)} of ${count(list.matched)}`;
-  return `${count(list.matched)} jobs`;
-}
-
 /** @param {Record<string, number>} counts by state */
 function conclusion(counts) {
-  const sum = (/** @type {string[]} */ names) => names.reduce((total, name) => total + counts[name], 0);
-  const all = sum(Object.keys(counts));
-  const bad = sum(Object.keys(counts).filter((name) => states[name] === 'bad'));
-  if (all === 0) return 'Did it run, where, and did it succeed?';
-  if (bad === 0 && counts.paused > 0) return `${count(counts.paused)} of ${count(all)} paused.`;
-  if (bad === 0) return 'No job is failing or late now.';
-  return `${count(bad)} of ${count(all)} ${bad === 1 ? 'needs' : 'need'} attention now.`;
+  const isCalm = Object.keys(counts).every((name) => states[name] !== 'bad' || counts[name] === 0);
+  const hasJobs = Object.values(counts).some(Boolean);
+  if (counts.paused > 0) return `${counted(counts.paused, 'job')} paused`;
+  return hasJobs && isCalm && 'No job is failing or late now';
 }
 
 /** The list has the current states, so this says what went wrong in the time range. @param {{q: string}} props */
@@ -123,7 +125,7 @@ function FailedRuns({ q }) {
 /** @param {{of: Subject, counts: Record<string, number>, children?: Content}} props children: the actions */
 function Heading({ of: { machine, line }, counts, children }) {
   if (!machine && !line)
-    return html`<${Title} title="Jobs" question=${conclusion(counts)}>
+    return html`<${Title} title="Jobs" question=${needingAttention()?.text ?? conclusion(counts)}>
       <${Explain} topic="job-states">What the states mean</${Explain}>
     </${Title}>`;
   const name = line ? html`<${Key} of=${line} whole link=${false} />` : html`<${Name} of=${machine} whole />`;
@@ -148,30 +150,19 @@ export function JobList({ entries, subject, filter }) {
       { name: 'Last success', from: 'tablet', cell: lastSuccess },
       hasTicks && {
         name: 'Next run',
-        from: 'tablet',
+        from: 'desktop',
         cell: (e) => (e.line?.schedules_differ ? 'varies' : nextTick(e.job)),
       },
-      { name: 'Last run on', kind: 'name', from: 'desktop', cell: lastHost },
-      {
-        name: 'Duration',
-        kind: 'num',
-        from: 'desktop',
-        cell: ({ job, line }) => (job.last_run && !line ? duration(job.last_run.duration_ms) : '–'),
-      },
-      {
-        name: 'Recent runs',
-        kind: 'num',
-        from: 'desktop',
-        cell: ({ job, line }) => (line ? html`<${StateBar} of=${line} />` : html`<${RunStrip} of=${job} />`),
-      },
+      { name: 'Last run', kind: 'name', from: 'desktop', cell: lastHost },
+      { name: 'Recent runs', kind: 'num', from: 'tablet', cell: recentRuns },
     ],
   });
-  return html`${list}
-    <${RunLegend} runs=${singles.flatMap((j) => j.runs)}>
-      ${singles.length > 0 && "A bar's height is its run's duration. "}
-      ${singles.length < entries.length && 'A flat bar shows the states on all hosts. '}
-      Times without a zone are in ${zoneName()}.
-    </${RunLegend}>`;
+  return html`${list}<${RunLegend} runs=${singles.flatMap((j) => j.runs)} />`;
+}
+
+/** @param {Api.JobEntry} entry */
+function recentRuns({ job, line }) {
+  return line ? html`<${StateBar} of=${line} />` : html`<${RunStrip} of=${job} />`;
 }
 
 /** @param {Api.JobEntry} entry */
@@ -179,13 +170,14 @@ function summary(entry) {
   const j = entry.job;
   const run = j.last_run;
   const host = run && toMachine(entry, run.host ?? '', keyText(run.host ?? ''));
-  const lastRun = run && html`${at(j, run.start)} on ${host}, ${duration(run.duration_ms)}`;
+  const lastRun = run && html`<span class="narrow early">last on ${host}</span>`;
   return html`<a href=${href('/job', { key: j.key })}><${JobName} label=${j.label} name=${j.key} /></a>
     <${LabeledKey} label=${j.label} name=${j.key} />
-    <div class="job-note">${withFile(schedule(j), j)}</div>
-    <div class="job-note job-reason">${reason(j)}</div>
+    <div class="job-note job-reason"><${Sentence} text=${reason(j)} /></div>
     <div class="job-note job-silence">${silence(j)}</div>
-    <div class="narrow early">${lastRun}<${RunStrip} of=${j} /></div>`;
+    <div class="job-note job-usual">
+      <span class=${reason(j) && 'wider'}>${withFile(schedule(j), j)}</span>${lastRun}
+    </div>`;
 }
 
 /** @param {Api.Job} example @param {Api.JobLine} line @param {{q: string, state: string}} filter */
@@ -193,8 +185,7 @@ function lineSummary(example, line, filter) {
   const name = html`<${JobName} label=${example.label} name=${line.name} />`;
   return html`<a href=${href('/jobs', { line: line.name, ...filter })}>${name}</a>
     <${LabeledKey} label=${example.label} name=${line.name} />
-    <${LineParts} of=${line} example=${example} />
-    <div class="narrow early"><${StateBar} of=${line} /></div>`;
+    <${LineParts} of=${line} example=${example} />`;
 }
 
 /** @param {Api.JobEntry} entry @param {Subject} subject */
@@ -209,20 +200,21 @@ function state({ job: j, line, incident, machine }, subject) {
     ${isHidden && html`<div class="job-incident"><${Badge} kind="bad">open incident</${Badge}></div>`}
     ${j.watched && html`<div class="job-note job-mode">only watched</div>`}
     ${isShared && html`<div class="job-note job-mode">${j.watched ? 'shared' : 'with the lock'}</div>`}
-    ${running > 1 && html`<div class="job-note job-mode">${running} runs at once</div>`}`;
+    ${running > 1 && html`<div class="job-note job-mode">${running} runs at once</div>`}
+    <div class="narrow">${recentRuns({ job: j, line })}</div>`;
 }
 
 /** @param {Api.JobEntry} entry */
 function lastSuccess({ job, line }) {
   const end = line ? line.last_success : job.last_success?.end;
   if (!end) return html`<span class="muted">none</span>`;
-  return html`${ago(job, end)}<div class="job-note">${at(job, end)}</div>`;
+  return html`<span title=${at(job, end)}>${ago(job, end)}</span>`;
 }
 
 /** @param {Api.Job} j */
 function nextTick(j) {
   const next = j.schedule?.next_tick;
-  return next ? html`${until(j, next)}<div class="job-note">${at(j, next)}</div>` : '–';
+  return next ? html`<span title=${at(j, next)}>${until(j, next)}</span>` : '–';
 }
 
 /** @param {Api.JobEntry} entry */
@@ -230,9 +222,9 @@ function lastHost(entry) {
   const { job: j, line } = entry;
   if (line) return html`<a href=${href('/jobs', { line: line.name })}>${machineCount(line.machines)}</a>`;
   if (!j.last_run) return '–';
-  const { host = '', client = '', start } = j.last_run;
+  const { host = '', client = '', start, duration_ms: ms } = j.last_run;
   const name = html`<${Name} of=${host} title=${keyText(client)} />`;
-  return html`${toMachine(entry, host, name)}<div class="job-note">${at(j, start)}</div>`;
+  return html`${toMachine(entry, host, name)}<div class="job-note" title=${at(j, start)}>took ${duration(ms)}</div>`;
 }
 
 /** Links to a machine, unless it was forgotten. @param {Api.JobEntry} entry @param {string} host @param {Content} name */
@@ -250,13 +242,8 @@ function NoJobs({ list, subject: { machine, line } }) {
   if (list.total > 0 || line) return html`<${Empty} title="No job matches">${all}</${Empty}>`;
   return html`<${Empty} title=${onlyMine() ? 'No jobs in your namespaces' : 'No jobs yet'}>
     <p>To monitor the jobs in your crontab without changing how they run:</p>
-    ${command('ticketing crontab wrap --install')}
+    <${Command} text="ticketing crontab wrap --install" />
     <p>Or to monitor a single command:</p>
-    ${command("ticketing run report --watch-only --schedule '0 2 * * *' -- ./report.sh")}
+    <${Command} text="ticketing run report --watch-only --schedule '0 2 * * *' -- ./report.sh" />
     <p>Without <code>--watch-only</code>, each scheduled run happens on only one host.</p></${Empty}>`;
-}
-
-/** Shows a command that breaks only between its words. @param {string} text */
-function command(text) {
-  return html`<code class="command">${text.split(' ').map((word) => html`<span class="word">${word}</span>${' '}`)}</code>`;
 }

@@ -6,6 +6,7 @@ import { modeOf, obstacle, unlimited } from '../outcome.js';
 import { renewalNote, timed } from '../feed-rows.js';
 import { back, feed, currentPage, hasRole, href, tick, serverNow } from '../state.js';
 import { useKeys } from '../keyboard.js';
+import { Menu, Warning } from '../parts/controls.js';
 import { answered, arrival, useApi } from '../parts/data.js';
 import { PauseNote } from '../pause.js';
 import { StopButton, StopNote } from '../stop.js';
@@ -58,7 +59,7 @@ export function KeyPage() {
           <header><h2>${d.row.cooldown_ms ? 'Cooling down' : 'Holder'}</h2></header>
           <${d.row.cooldown_ms ? Cooldown : Holder} of=${d} at=${at} />
         </section>`;
-    const waiting = d.queue_total > 0 && `${count(d.queue_total)} waiting, first come, first served`;
+    const waiting = d.queue_total > 0 && `${count(d.queue_total)} waiting`;
     return html`<${PauseNote} of=${d.pause} />
       ${holders}
       <section class="card flush">
@@ -81,11 +82,13 @@ export function KeyPage() {
   const head = html`<span class="name"><${Key} of=${key} whole link=${false} /></span>`;
   return html`<${Title} title=${keyText(key)} head=${head} question=${data && presentText(data)}>
       ${data?.job && html`<a class="button" href=${href('/job', { key })}>Show job</a>`}
-      <${StopButton} of=${hasOneHolder && !data.row.reserved ? stopTarget(data, data.row) : undefined} onDone=${reload} />
-      ${mayRelease && html`<button type="button" class="danger" onClick=${() => release(data.row)}>Force release…</button>`}
-      ${mayEndCooldown && button('End cooldown…', endCooldown(key, data))}
+      <${Menu}>
+        <${StopButton} of=${hasOneHolder && !data.row.reserved ? stopTarget(data, data.row) : undefined} onDone=${reload} />
+        ${mayRelease && html`<button type="button" class="danger" onClick=${() => release(data.row)}>Force release…</button>`}
+        ${mayEndCooldown && button('End cooldown…', endCooldown(key, data))}
+      <//>
     </${Title}>
-    ${goneTrace && html`<p class="banner">The server no longer has this trace, so this page shows the lock at that time.</p>`}
+    ${goneTrace && html`<${Warning} tone="info" says="The server no longer has this trace, but it has its lock." />`}
     ${id && html`<${Chosen} key=${id} id=${id} lockKey=${key} />`}
     <div class="leading"><${RelatedKeys} of=${key} /></div>
     <div class="key-page">
@@ -193,8 +196,9 @@ function Holder({ of: d, at }) {
     : html`<span class="muted">unnamed</span>`;
   const connection = d.holder.connection
     ? 'open'
-    : html`<span class="muted">Unknown. The holder may use a proxy or another node, or may have disconnected.</span>`;
-  const renewing = html`<dt>Connection</dt><dd>${connection}</dd>
+    : html`<span class="muted" title="It may use a proxy or another node, or may have disconnected">unknown</span>`;
+  const renewing = html`<dt>Lease</dt><dd>${duration(row.lease_ms)}</dd>
+    <dt>Connection</dt><dd>${connection}</dd>
     <dt>Renewed</dt><dd>${times(row.renewals)}<div class="late">${renewalNote(row, left)}</div></dd>`;
   return html`<div class="lease">
     <div>
@@ -202,7 +206,8 @@ function Holder({ of: d, at }) {
       <span class="muted">held since ${moment(new Date(Date.now() - held), new Date())}</span>
     </div>
     <${StopNote} of=${d.row.stop} pending />
-    ${row.reserved ? html`<${Reservation} left=${left} />` : html`<${LeaseBar} of=${row} left=${left} />`}
+    <${ReleaseNote} of=${d.row} />
+    ${row.reserved ? html`<${Reservation} left=${left} />` : html`<${LeaseBar} of=${row} left=${left} isFinal=${d.row.releasing} />`}
     <dl class="facts">
       <dt>Client</dt><dd>${client}</dd>
       ${d.row.source && html`<dt>Acquired in</dt><dd class="mono"><${Name} of=${d.row.source} whole /></dd>`}
@@ -228,10 +233,10 @@ function Holders({ of, at, skip, onSkip, onStopped, onRelease }) {
       : html`<span><b>Limit ${count(slots)}</b>, set by </span><${Who} of=${of.row} brief />`;
   const items = of.holders.map((h, i) => {
     const lease = html`<${Lease} of=${timed(h, at - feed.offset)} />`;
-    const actions = html`<div class="acts">
-      <${StopButton} small of=${stopTarget(of, h)} onDone=${onStopped} />
-      <button type="button" class="small" onClick=${() => onRelease(h)}>Release…</button>
-    </div>`;
+    const actions = html`<${Menu} small>
+      <${StopButton} of=${stopTarget(of, h)} onDone=${onStopped} />
+      <button type="button" class="danger" onClick=${() => onRelease(h)}>Release…</button>
+    <//>`;
     return html`<li key=${h.token} data-holder=${h.token} title="Token ${h.token}">
       <span class="place">${skip + i + 1}</span><${Who} of=${h} brief />
       <span class="for">
@@ -239,6 +244,7 @@ function Holders({ of, at, skip, onSkip, onStopped, onRelease }) {
         <div class="muted detail">${modeOf(h.slots)}${h.note && html`, note <${Name} of=${h.note} whole />`}</div>
         ${h.source && html`<div class="muted detail">acquired in <${Name} of=${h.source} whole /></div>`}
         <${StopNote} of=${h.stop} />
+        <${ReleaseNote} of=${h} />
       </span>
       ${mayOperate(key) && actions}
     </li>`;
@@ -278,6 +284,15 @@ function Cooldown({ of: d, at }) {
   </div>`;
 }
 
+/** @param {{of: Api.Row}} props */
+function ReleaseNote({ of: { releasing, release_abandoned_ms: abandoned } }) {
+  if (!releasing && !abandoned) return null;
+  const text = abandoned
+    ? `A restart or failover abandoned its forced release (${moment(new Date(abandoned), new Date())}), so it can renew again.`
+    : 'A forced release is waiting for this holder to stop, and its renewals are refused.';
+  return html`<p class="order" data-release>${text}</p>`;
+}
+
 /** @param {{left: number}} props */
 function Reservation({ left }) {
   const end = moment(new Date(Date.now() + left), new Date());
@@ -287,8 +302,8 @@ function Reservation({ left }) {
   </p>`;
 }
 
-/** The remaining time of the lease as a bar. @param {{of: import('../feed-rows.js').Timed, left: number}} props */
-function LeaseBar({ of: row, left }) {
+/** The rest of the lease. @param {{of: import('../feed-rows.js').Timed, left: number, isFinal?: boolean}} props */
+function LeaseBar({ of: row, left, isFinal }) {
   const part = Math.min(1, left / row.lease_ms);
   const late = renewalNote(row, left) !== '';
   const expiry = left > 0 ? html`Expires in <b>${running(left)}</b>` : html`<${Badge} kind="warn">expiring</${Badge}>`;
@@ -296,7 +311,7 @@ function LeaseBar({ of: row, left }) {
     <div class="bar ${leaseTone(part, late)}" role="meter" aria-label="Remaining lease" aria-valuenow=${Math.round(left / 1000)}
       aria-valuemin="0" aria-valuemax=${row.lease_ms / 1000}><i style=${{ width: `${part * 100}%` }}></i></div>
     <span data-left>${expiry}</span>
-    <span class="muted">${left > 0 && ' unless renewed'} (lease ${duration(row.lease_ms)})</span>
+    <span class="muted">${left > 0 && !isFinal && ' unless renewed'}</span>
   </div>`;
 }
 
@@ -311,16 +326,20 @@ function Queue({ of: { row, queue, queue_total: total }, onDrop }) {
   const [showsAll, setShowsAll] = useState(false);
   if (queue.length === 0) return html`<${Empty} title="No waiters" />`;
   const listed = showsAll ? queue : queue.slice(0, firstWaiters);
-  const items = listed.map((w) => {
+  const items = listed.map((w, i) => {
+    const previous = listed[i - 1];
+    const hasNewCause = !previous || w.cause?.text !== previous.cause?.text || w.standby;
     const isShared = w.slots || row.holders;
     const mode = [modeOf(w.slots), !w.in_progress && obstacle(w, row)].filter(Boolean).join(': ');
+    const dropButton = html`<button type="button" class="danger" onClick=${() => onDrop(w)}>Drop…</button>`;
     const mayDrop = hasRole('admin') && !w.in_progress;
     return html`<li key=${w.id} data-waiter=${w.id}>
       <span class="place" aria-label="Position ${w.position}">${w.position}</span><${Who} of=${w} brief />
       <span class="for">
-        ${waiterState(w)}<${WaitCause} of=${w} />${isShared && html`<div class="muted detail">${mode}</div>`}
+        ${waiterState(w)}${hasNewCause && html`<${WaitCause} of=${w} />`}
+        ${isShared && html`<div class="muted detail">${mode}</div>`}
       </span>
-      ${mayDrop && html`<button type="button" class="small" onClick=${() => onDrop(w)}>Drop…</button>`}
+      ${mayDrop && html`<${Menu} small>${dropButton}<//>`}
     </li>`;
   });
   const expand = html`<button type="button" class="small" onClick=${() => setShowsAll(true)}>Show more</button>`;

@@ -1,11 +1,12 @@
 import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Title, Key, KeyState, Loading, Name, Result, Who, Elapsed } from '../ui.js';
+import { counted } from '../contention/text.js';
 import { count, duration } from '../format.js';
 import { feed, rows, changeParams, currentPage, feedState, href } from '../state.js';
 import { step, useKeys } from '../keyboard.js';
 import { table } from '../parts/table.js';
 import { answered, arrival } from '../parts/data.js';
-import { patternFor, spelledAsIn } from '../parts/match.js';
+import { patternFor, shortened, spelledAsIn } from '../parts/match.js';
 import { pageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
 import { ageOf, LeaseLeft, NoLocks, pastRows, usePastKeys } from '../locks.js';
@@ -19,6 +20,9 @@ const windowRows = 200;
 const rowsBefore = 70;
 const renderedRows = 90;
 
+/** In seconds. */
+const longestLease = 250;
+
 /** @type {Record<string, string>} */
 const defaults = {
   q: '',
@@ -30,20 +34,26 @@ const defaults = {
   order: 'asc',
 };
 
-/** @returns {Record<string, string>} */
+/** The values that the feed accepts. It would close on any other. @type {Record<string, RegExp | undefined>} */
+const valid = { sort: /^(key|token|waiters|held_for|expires_in)$/, order: /^(asc|desc)$/, expiring: /^\d+$/ };
+
+/** Returns the page's parameters, with the default in place of an invalid one. @returns {Record<string, string>} */
 function view() {
-  const { query } = currentPage();
-  return Object.fromEntries(Object.entries(defaults).map(([name, value]) => [name, query.get(name) ?? value]));
+  const entries = Object.entries(defaults).map(([name, usual]) => {
+    const value = currentPage().query.get(name) ?? usual;
+    return [name, valid[name]?.test(value) === false ? usual : value];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** @param {Record<string, string>} v @returns {import('../feed-rows.js').Query} */
 function queryOf(v) {
   return {
-    q: v.q,
+    q: shortened(v.q),
     match: v.q.includes('*') || currentPage().query.get('match') === 'glob' ? 'glob' : 'substring',
     held: v.held === '1',
     contended: v.contended === '1',
-    expiring_ms: Number(v.expiring || 0) * 1000,
+    expiring_ms: Math.min(Number(v.expiring), longestLease) * 1000,
     sort: v.sort,
     order: v.order,
     ...(v.cooling === '1' && { cooling: true }),
@@ -84,7 +94,7 @@ export function Keys() {
       box.style.minHeight = `min(55vh, ${box.offsetHeight}px)`;
   }, [loaded]);
 
-  const rowHeight = phone.matches ? 52 : 32;
+  const rowHeight = phone.matches ? 52 : 36;
   const { matched, total, seq } = feed.table;
   const list = feed.table.sorted(query);
   const first = loaded.query === queryText ? loaded.offset : 0;
@@ -123,21 +133,19 @@ export function Keys() {
     const from = Math.max(0, Math.min(top - 15, matched - renderedRows) - first);
     return keyTable(list.slice(from, from + renderedRows), { first: first + from, total: matched, rowHeight }, sortBy);
   };
-  const counted = filtered
-    ? `${count(matched)} of ${count(total)} keys`
-    : `${count(total)} active ${total === 1 ? 'key' : 'keys'}`;
+  const shown = `${filtered ? `${count(matched)} of ` : ''}${counted(total, 'key')}`;
   const spelled = spelledAsIn(
     past.keys.map(({ key }) => key),
     v.q,
   );
   const showsPast = !pageRange().since && !query.mine && !v.q.includes(' '); // no key has a space
-  return html`<${Title} title="Keys" question="Current and recent locks" />
+  return html`<${Title} title="Keys" />
     <div class="stack">
       ${showsPast && html`<${HoldsThen} q=${spelled} />`}
       <section class="card flush data">
         <header class="toolbar">
           <h2>Active now</h2>${filters(v, change)}
-          <span class="count" role="status" aria-live="off">${seq > 0 && counted}</span>
+          <span class="count" role="status" aria-live="off">${seq > 0 && shown}</span>
         </header>
         <div class="scroll keys" ref=${scroll} onScroll=${onScroll} tabindex="0"
           role="region" aria-label="Keys">${content()}</div>
@@ -171,7 +179,7 @@ function PastKeys({ of: { polled, keys } }) {
           ${label && html`<${Name} of=${label} />`}
         </div>`,
       },
-      { name: 'Last holder', kind: 'name', from: 'tablet', cell: (k) => html`<${Who} of=${k.last ?? {}} brief />` },
+      { name: 'Last holder', kind: 'key', from: 'tablet', cell: (k) => html`<${Who} of=${k.last ?? {}} brief />` },
       { name: 'Held for', kind: 'num', from: 'desktop', cell: ({ last }) => (last ? duration(last.held_for_ms) : '–') },
       { name: 'Result', cell: ({ last }) => (last ? html`<${Result} of=${{ ...last, kind: last.end }} />` : '–') },
       { name: 'When', kind: 'num', cell: (k) => html`<${Time} at=${arrival(polled.at) - ageOf(k)} />` },
@@ -179,7 +187,7 @@ function PastKeys({ of: { polled, keys } }) {
   });
   const hasMore = keys.length === pastRows;
   return html`<section class="card flush past-keys">
-    <header><h2>Recently used</h2><span class="muted">${hasMore && 'Search to find older keys.'}</span></header>
+    <header><h2>Recently used</h2><span class="muted">${hasMore && 'Search for older keys'}</span></header>
     ${answered(polled, () => list)}
   </section>`;
 }
@@ -189,7 +197,7 @@ function filters(v, change) {
   /** @param {string} name @param {string} text @param {string} [value] @param {string} [help] */
   const toggle = (name, text, value = '1', help) => {
     const on = v[name] === value;
-    return html`<button type="button" class="small" aria-pressed=${on ? 'true' : 'false'} title=${help}
+    return html`<button type="button" class="chip" aria-pressed=${on ? 'true' : 'false'} title=${help}
       onClick=${() => change({ [name]: on ? '' : value })}>${text}</button>`;
   };
   return html`${toggle('held', 'Held')}
@@ -218,8 +226,8 @@ function keyTable(shown, excerpt, sortBy) {
         sort: sortBy('key'),
         cell: (r) => html`<${Key} of=${r.key} /><div class="narrow"><${KeyState} of=${r} /></div>`,
       },
-      { name: 'Holder', kind: 'name', from: 'tablet', cell: (r) => html`<${KeyState} of=${r} />` },
-      { name: 'Address', from: 'desktop', class: 'mono', cell: (r) => (!r.holders && r.address) || '–' },
+      { name: 'Holder', kind: 'key', from: 'tablet', cell: (r) => html`<${KeyState} of=${r} />` },
+      { name: 'Address', from: 'desktop', class: 'mono muted', cell: (r) => (!r.holders && r.address) || '–' },
       {
         name: 'Waiters',
         kind: 'num',

@@ -1,4 +1,4 @@
-// The page of one problem: its harm, its cause and the evidence, and then what to do. The server writes the sentences.
+// The page of one problem: its harm and cause, what to do, and the evidence. The server writes the sentences.
 import { html, Badge, Empty, Key, Name, Title } from '../ui.js';
 import { Actions, Cause } from '../attention.js';
 import { clientLink, counted, isOneKey, linkTo, patternLink, programName } from '../contention/text.js';
@@ -6,6 +6,7 @@ import { Explain } from '../explain.js';
 import { keyText } from '../format.js';
 import { useKeys } from '../keyboard.js';
 import { OutputText } from '../output.js';
+import { Advice, Original, Sentence } from '../parts/controls.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { Shaded } from '../parts/marks.js';
@@ -17,7 +18,7 @@ import { adviceOf, isOfJobs, lanesRange, linksOf, shadedTimes, timelineKeys } fr
 import { KeyTimeline } from '../problems/key-timeline.js';
 import { NodesThen } from '../problems/nodes.js';
 import { PausedJobs, usePausedJobs } from '../problems/paused.js';
-import { problemLink, prose } from '../problems/row.js';
+import { problemLink } from '../problems/row.js';
 import { back, currentPage, evidenceLink, outage, overview, refreshHealth } from '../state.js';
 import { chosenTeam, managesKey } from '../team.js';
 
@@ -54,7 +55,7 @@ export function ProblemPage() {
     refreshHealth();
   };
   const pauses = paused.list.length > 0 && html`<${PausedJobs} list=${paused.list} onChanged=${reload} />`;
-  const untitled = html`<${Title} title="Problem" question="" />`;
+  const untitled = html`<${Title} title="Problem" />`;
   const isUnknown = polled.problem?.status === 404 || polled.problem?.status === 400;
   if (isUnknown) return html`${untitled}${pauses || html`<${Unknown} from=${Number(from)} to=${Number(to)} />`}`;
   const sections = (/** @type {Api.ProblemPage} */ page) => html`<${Sections} of=${page} pauses=${pauses} />`;
@@ -78,16 +79,13 @@ function Unknown({ from, to }) {
 function Heading({ of: { row, times }, isPaused }) {
   const place = row.where && html`: <span class="name"><${Key} of=${row.where} whole link=${false} /></span>`;
   const title = [row.title, keyText(row.where)].filter(Boolean).join(': ');
-  const { id, during } = linkedProblem();
   const tone = row.severe ? 'bad' : 'warn';
   const state = row.current
     ? html`<${Badge} kind=${row.neutral ? '' : tone}>still happening<//>`
     : !isPaused && html`<${Badge}>over<//>`;
   const pause = isPaused && html` <${Badge} kind="warn">the job is paused<//>`;
   const when = html`${state} <${Period} of=${row} />${times.length > 1 && `, ${counted(times.length, 'time')}`}${pause}`;
-  return html`<${Title} title=${title} head=${html`${row.title}${place}`} question=${when}>
-    ${during && row.from_ms && html`<a href=${problemLink({ id, during: '' })}>Show all repeats in 30 days</a>`}
-  <//>`;
+  return html`<${Title} title=${title} head=${html`${row.title}${place}`} question=${when} />`;
 }
 
 /** @param {{of: Api.ProblemRow}} props */
@@ -109,19 +107,16 @@ function Sections({ of: page, pauses }) {
     (key) =>
       html`<${KeyTimeline} key=${key} of=${key} range=${zoom ?? lanesRange(time)} sharesAxis=${keys.length > 1} />`,
   );
-  const steps = html`<div class="pair"><${NextSteps} of=${page} /><${Involved} of=${page} /></div>`;
-  const awaitsRepair = row.concern && nodes; // the advice refers to "the nodes below"
   return html`<div class="problem-page ${isZoomed ? '' : 'own-time'} ${row.concern ? 'with-concern' : ''}">
     <${Verdict} of=${page} />
     ${pauses}
-    ${awaitsRepair && steps}
+    <${NextSteps} of=${page} />
     ${isZoomed && html`<a class="unzoom" href=${problemLink(linkedProblem())}>Back to the problem’s time</a>`}
     <${Shaded.Provider} value=${shadedTimes(page)}>
       ${nodes && html`<${NodesThen} of=${nodes} />`}
       ${!outage.value && html`${timelines}<${ProblemChart} of=${page} time=${time} zoom=${zoom} />`}
     <//>
-    ${!awaitsRepair && steps}
-    <${SameTime} of=${page} />
+    <div class="pair"><${Involved} of=${page} /><${SameTime} of=${page} /></div>
   </div>`;
 }
 
@@ -131,11 +126,13 @@ function Verdict({ of: { row, harm, cause, present = [], times, holds_gone: hold
     return html` <a href=${problemLink({ id: row.id, during: `${from}-${to + 1}` })}><${Time} at=${from} /></a>`;
   });
   const label = times.length > lastRepeats ? 'The last times' : 'Each time';
+  const rightNow = cause && html`<b>Right now: </b>`;
   const [first, ...rest] = [harm, cause].filter(Boolean);
   return html`<section class="card verdict ${row.severe ? 'severe' : ''} ${row.neutral ? 'neutral' : ''}">
-    <p class="harm">${prose(first)}</p>
-    ${rest.map((text) => html`<p class="why">${prose(text)}</p>`)}
-    ${present.map((text, i) => html`<p class="present">${i === 0 && cause && html`<b>Right now: </b>`}${prose(text)}</p>`)}
+    <p class="harm"><${Sentence} text=${first} /></p>
+    ${rest.map((text) => html`<p class="why"><${Sentence} text=${text} /></p>`)}
+    ${present.map((text, i) => html`<p class="present">${i === 0 && rightNow}<${Sentence} text=${text} /></p>`)}
+    <${Original} text=${row.concern?.lines.flatMap((line) => line.detail ?? []).join('\n')} />
     ${times.length > 1 && html`<p class="repeats muted">${label}:${repeats}</p>`}
     ${row.output_of && !outage.value && html`<${OutputText} query=${row.output_of} />`}
     ${holdsGone && html`<p class="muted gone">The holds of that time are no longer kept, so the links show less.</p>`}
@@ -155,19 +152,30 @@ function NextSteps({ of: page }) {
   if (isOfKeys && !hasHistory) links.push(['Show the history', evidenceLink('/history', subject, from, to)]);
   const traces = { ...subject, order: page.symptom === 'wait' ? 'slowest' : '' }; // long waits aren't failures
   if (isOfKeys && !isOfJobs(row)) links.push(['Show the traces', evidenceLink('/traces', traces, from, to)]);
-  const texts = adviceOf(page).map((text) => html`<p>${prose(text)}</p>`);
-  const exact = (/** @type {number} */ time) => html`<code class="quantity">${new Date(time).toJSON()}</code>`;
+  const texts = adviceOf(page).map(({ hint, advice }) => html`<${Advice} text=${hint} steps=${advice} />`);
+  const hasRepeats = linkedProblem().during && row.from_ms;
+  if (hasRepeats) links.push(['Show all repeats', problemLink({ id: linkedProblem().id, during: '' })]);
+  const [main, ...further] = links;
   return html`<section class="card next-steps">
     <header><h2>What to do</h2><${Explain} topic=${concern?.lines[0].topic} /></header>
     ${texts}
     ${concern && html`<${Cause} of=${{ ...concern, lines: [] }} />`}
-    ${logs && html`<p>Read the logs of <${Name} of=${logs.of} whole /> from ${exact(logs.from)} to ${exact(logs.to)}.</p>`}
+    ${logs && html`<${Logs} of=${logs} />`}
     <div class="acts">
+      ${main && html`<a class="button primary" href=${main[1]}>${main[0]}</a>`}
       ${concern && html`<${Actions} of=${concern} />`}
-      ${logURL && html`<a class="button" href=${logURL} target="_blank" rel="noopener noreferrer">Open the logs</a>`}
-      ${links.map(([text, address]) => html`<a class="button" href=${address}>${text}</a>`)}
+      ${logURL && html`<a href=${logURL} target="_blank" rel="noopener noreferrer">Open the logs</a>`}
+      ${further.map(([text, address]) => html`<a href=${address}>${text}</a>`)}
     </div>
   </section>`;
+}
+
+/** @param {{of: NonNullable<Api.ProblemPage['logs']>}} props */
+function Logs({ of: { of: name, from, to } }) {
+  return html`<div class="logs">
+    <p>Read the logs of <${Name} of=${name} whole /> from <${Time} at=${from} /> to <${Time} at=${to} />.</p>
+    <${Original} label="Exact times" text="${new Date(from).toJSON()} to ${new Date(to).toJSON()}" />
+  </div>`;
 }
 
 /** @param {Api.Culprit} culprit */
@@ -210,7 +218,8 @@ function SameTime({ of: page }) {
   const overviewThen = evidenceLink('/', {}, page.explained.from, page.explained.to);
   const place = (/** @type {string} */ where) => html`<${Key} of=${where} whole link=${false} />`;
   const own = effects.map(
-    ({ title, where, text }) => html`<p>${title && html`<b>${title}</b> (${place(where)}): `}${prose(text)}</p>`,
+    ({ title, where, text }) =>
+      html`<p>${title && html`<b>${title}</b> (${place(where)}): `}<${Sentence} text=${text} /></p>`,
   );
   const shown = others.filter(({ key }) => !chosenTeam() || managesKey(key));
   const foreign = shown.slice(0, firstOthers).map(({ id, program, title, where, from, to }) => {

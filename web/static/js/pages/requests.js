@@ -1,14 +1,12 @@
 // Requests: how each program's lock requests went, and who made whom wait.
 import { html, Empty, Key, Title } from '../ui.js';
-import { count } from '../format.js';
+import { count, triesText } from '../format.js';
 import { currentPage, href } from '../state.js';
 import { mineParameter } from '../team.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { fixedParams, parseIncident, rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
-import { HoldsCard, useHolds } from '../holds/card.js';
-import { errorsIn } from '../holds/unusual.js';
-import { triesText } from '../history/words.js';
+import { errorsIn, HoldsCard, useHolds } from '../holds/card.js';
 import { NoLocks } from '../locks.js';
 import { Problems } from '../problems/list.js';
 import { Charts } from '../contention/chart.js';
@@ -44,7 +42,7 @@ export function Requests() {
   );
   const isLoaded = report || requests.problem; // or the last card would jump
   const causes = isLoaded && waiting.data && { of: waiting.data, pattern, program, clients: report?.clients ?? [] };
-  return html`<${Title} title="Requests" question="How each program uses its locks" />
+  return html`<${Title} title="Requests" />
     <div class="stack contention">
       ${(pattern || program) && html`<${Path} pattern=${pattern} program=${program} />`}
       <div class="conclusion">
@@ -96,9 +94,10 @@ function Outcomes({ of: report, errors }) {
     total.cancelled > 0 && `${count(total.cancelled)} cancelled`,
     total.skipped > 0 && `${count(total.skipped)} skipped`,
   ].filter(Boolean);
+  const listed = others.map((part) => html`, <span class="quantity">${part}</span>`);
   return html`<p>
-    ${counted(total.requests, 'request')}: ${granted} granted${others.map((part) => html`, ${part}`)}.
-    ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')} expired.</b>`}
+    ${counted(total.requests, 'request')}: ${granted} granted${listed}.
+    ${total.expired > 0 && html` <b class="quantity">${counted(total.expired, 'lock')} expired.</b>`}
     ${errors > 0 && html` <b>${counted(errors, 'hold')} ended with an error</b> in the holder’s own code.`}
     ${isWider && html` <span class="muted">Requests are counted from ${period(report)}.</span>`}
     ${hasGaps && html` <span class="muted">A part of this time is unknown.</span>`}

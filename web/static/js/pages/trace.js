@@ -1,6 +1,6 @@
 // One trace: where a request spent its time, and what became of its lock.
 import { html, Title, Key, RawJson, Who } from '../ui.js';
-import { fine } from '../format.js';
+import { fine, keyText } from '../format.js';
 import { answered, arrival, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { Time } from '../parts/time.js';
@@ -36,9 +36,9 @@ export function TracePage() {
       <${RawJson} of=${t} />
     </div>`;
   });
-  return html`<${Title} title="Trace" question="Where this request spent its time">
-      <a class="button" href=${href('/traces')}>All traces</a>
-    </${Title}>
+  const shortID = keyText(query.get('id') ?? '').slice(0, 8);
+  const head = html`<a class="crumb" href=${href('/traces')}>Traces</a> <span class="key">${shortID}</span>`;
+  return html`<${Title} title="Trace" head=${head} />
     ${answer.problem?.status === 404 ? html`<${GoneTrace} problem=${answer.problem} />` : content}`;
 }
 
@@ -64,17 +64,8 @@ function eventOf(t, at) {
     address: about['client.address'] ? `${about['client.address']}:${about['client.port']}` : '',
     token: about['ticketing.token'] ?? '',
     waited_ms: Math.round(1000 * Number(about['ticketing.waited_s'] ?? 0) || queued),
-    text: about['ticketing.rejection_reason'] ?? '',
-    cause: causeOf(about),
-    standby: about['ticketing.standby'] === 'true',
+    words: t.words,
   });
-}
-
-/** @param {Record<string, string>} about the attributes of an acquire @returns {Api.WaitCause | undefined} */
-function causeOf(about) {
-  const kind = /** @type {Api.WaitCause['kind'] | undefined} */ (about['ticketing.wait_cause']);
-  const explains = 1000 * Number(about['ticketing.wait_cause_s']);
-  return kind && { kind, text: about['ticketing.wait_cause_text'], explains_ms: explains };
 }
 
 /** Only a grant has an ID that its trace knows. @param {{of: Api.PastEvent}} props */
@@ -103,10 +94,11 @@ function spanRow(s, trace, at) {
   const isChild = s !== trace.spans[0];
   const about = trace.spans[0].attributes;
   const token = about[trace.outcome ? 'ticketing.holder_token' : 'ticketing.token']; // of the hold that the links lead to
-  const links = s.links.map(
-    ({ trace: id, span }) =>
-      html`<a href=${traceLink(id, { span, key: trace.key, token, at })}>${linkNames[s.name] ?? 'Show the acquire'}</a>`,
-  );
+  const links = s.links.map(({ trace: id, span, gone }) => {
+    if (gone) return token && html`<a href=${whyLink(trace.key, token)}>Show the holder’s lock</a>`;
+    const link = traceLink(id, { span, key: trace.key, token, at });
+    return html`<a href=${link}>${linkNames[s.name] ?? 'Show the acquire'}</a>`;
+  });
   return html`${spanBar(s, trace.duration_ms, html`${isChild && html`<span aria-hidden="true">└ </span>`}<b>${s.name}</b>`)}
     <div class="meaning">
       ${s.error ? html`<b>${s.error}</b>` : html`<span>${means[s.name] ?? grantResults[s.name]?.means}</span>`}
@@ -122,7 +114,7 @@ function spanBar(s, total, name) {
     width: `${Math.min(100, (100 * s.duration_ms) / all)}%`,
   };
   const label = `${s.name}: starts after ${fine(s.start_ms)}, takes ${fine(s.duration_ms)}`;
-  return html`<div class="span ${s.name} ${s.error ? 'failed' : ''}">
+  return html`<div class="span ${s.error ? 'failed' : ''}" data-span=${s.name}>
     <span>${name}</span>
     <div class="lane" role="img" aria-label=${label}><i style=${place}></i></div>
     <span class="took">${fine(s.duration_ms)}</span>

@@ -26,7 +26,7 @@ const firstRows = 30;
 const followInterval = 2000;
 
 const results =
-  'granted timeout cancelled busy unknown disconnected redirected exhausted interrupted reclaimed skipped paused rejected'.split(
+  'granted timeout cancelled busy unknown disconnected redirected exhausted interrupted reclaimed skipped paused rejected waiter_dropped'.split(
     ' ',
   );
 
@@ -65,9 +65,9 @@ export function Traces() {
   const list = answered(polled, ({ tracing, traces: all }) => {
     if (!tracing) return html`<${Empty} title="Tracing is disabled"><p>OTEL_SDK_DISABLED is set.</p><//>`;
     return html`<${List} key=${JSON.stringify(filters)} traces=${traces} received=${arrival(polled.at)} />
-      ${all.length === mostTraces && html`<p class="muted coverage">Only the first ${mostTraces} traces are listed.</p>`}`;
+      ${all.length === mostTraces && html`<p class="muted coverage">Search or narrow the time to see more.</p>`}`;
   });
-  return html`<${Title} title="Traces" question="Where a sample of the requests spent its time" />
+  return html`<${Title} title="Traces" question="A sample of the requests" />
     <div class="toolbar">
       <div class="segment" role="group" aria-label="Order">${buttons}</div>
       <${ResultChoice} of=${[...results, ...endResults]} value=${result} />
@@ -142,10 +142,10 @@ function List(props) {
       {
         name: 'Key',
         kind: 'key',
-        cell: (trace) => html`${keyThen(trace)}<div class="narrow early">${result(trace)}</div>`,
+        cell: (trace) => html`${keyThen(trace)}<div class="narrow">${result(trace)}</div>`,
       },
-      { name: 'Client', kind: 'name', from: 'tablet', cell: (trace) => html`<${Who} of=${trace} brief />` },
-      { name: 'Result', from: 'desktop', cell: result },
+      { name: 'Client', kind: 'key', from: 'tablet', cell: (trace) => html`<${Who} of=${trace} brief />` },
+      { name: 'Result', from: 'tablet', cell: result },
       { name: 'Reason', class: 'why', from: 'desktop', cell: reasonOf },
       { name: 'Duration', kind: 'num', cell: took },
     ],

@@ -1,7 +1,7 @@
 // The parts that keep a page short: rare actions, advice and original texts are one click away.
 import { useRef, useState } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
-import { keyText, splitAtQuantities } from '../format.js';
+import { keyText, splitAtCode, splitAtQuantities } from '../format.js';
 
 /** How long a button says whether it has copied, in ms. */
 const copyNoticeTime = 2000;
@@ -11,7 +11,7 @@ const copyNoticeTime = 2000;
  * Without any, it is invisible.
  * @param {{label?: string, small?: boolean, children: Content}} props label: what screen readers call it
  */
-export function Menu({ label = 'More actions', small = false, children }) {
+export function Menu({ label = 'Actions', small = false, children }) {
   const opener = useRef(/** @type {HTMLButtonElement | null} */ (null));
   const list = useRef(/** @type {HTMLElement | null} */ (null));
   const close = () => {
@@ -42,8 +42,9 @@ export function Menu({ label = 'More actions', small = false, children }) {
     items.at(current < 0 ? Math.min(step, 0) : (current + step) % items.length)?.focus();
   };
   return html`<div class="more-actions" onKeyDown=${pressed}>
-    <button type="button" class=${small ? 'quiet' : ''} ref=${opener} aria-label=${label} title=${label} onClick=${place}>
-      <svg viewBox="0 0 16 16" aria-hidden="true"><path d="M3 8h0M8 8h0M13 8h0" /></svg>
+    <button type="button" class=${small ? 'quiet' : ''} ref=${opener} aria-label=${label} onClick=${place}>
+      ${!small && 'Actions'}
+      <svg viewBox="0 0 16 16" aria-hidden="true"><path d=${small ? 'M3 8h0M8 8h0M13 8h0' : 'M4 6l4 4 4-4'} /></svg>
     </button>
     <div class="menu-items" popover="auto" ref=${list} onClick=${chosen}>${children}</div>
   </div>`;
@@ -77,7 +78,9 @@ export function Copy({ text }) {
     }
     setTimeout(() => setSaid(''), copyNoticeTime);
   };
-  return html`<button type="button" class="small" onClick=${copy}><span aria-live="polite">${said || 'Copy'}</span></button>`;
+  return html`<button type="button" class="small" onClick=${copy}>
+    <span aria-live="polite">${said || 'Copy'}</span>
+  </button>`;
 }
 
 /** A command or a token as code that can be copied. @param {{text: string}} props */
@@ -86,7 +89,7 @@ export function Command({ text }) {
   return html`<div class="copyable"><code>${words}</code><${Copy} text=${text} /></div>`;
 }
 
-/** The original of what a page says in words, such as an error or a list of parameters. @param {{text?: string, label?: string}} props */
+/** The original of what a page says in words, such as an error. @param {{text?: string, label?: string}} props */
 export function Original({ text, label = 'Details' }) {
   if (!text) return null;
   return html`<details class="original"><summary>${label}</summary><pre>${text}</pre></details>`;
@@ -97,4 +100,18 @@ export function Sentence({ text }) {
   return splitAtQuantities(keyText(text)).map((part, i) =>
     i % 2 ? html`<span class="quantity">${part}</span>` : part,
   );
+}
+
+/**
+ * The server's advice. A command that follows a colon gets its own line.
+ * @param {{text?: string, steps?: {text?: string, command?: string}[]}} props steps: the text with its commands marked
+ */
+export function Advice({ text, steps = [{ text }] }) {
+  const parts = steps.flatMap((step) => [...splitAtCode(keyText(step.text ?? '')), keyText(step.command ?? '')]);
+  const isLine = (/** @type {number} */ i) => /: ?$/.test(parts[i - 1]) && parts[i].startsWith('ticketing ');
+  const shown = parts.map((part, i) => {
+    if (i % 2) return isLine(i) ? html`<${Command} text=${part} />` : part && html`<code>${part}</code>`;
+    return html`<${Sentence} text=${isLine(i - 1) ? part.replace(/^[.,] ?/, '') : part} />`;
+  });
+  return parts.some(Boolean) && html`<div class="hint">${shown}</div>`;
 }

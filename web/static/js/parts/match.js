@@ -41,7 +41,11 @@ const unescaped = (/** @type {string} */ text) => text.replace(/\\(["'\\])/g, '$
 /** Returns what to search for. In a pasted line, that is its key or else the quoted name. @param {string} typed */
 export function searchText(typed) {
   const name = (keyField.exec(typed) ?? quoted.exec(typed))?.slice(1).find(Boolean);
-  const text = (name ? unescaped(name) : typed).trim();
+  return shortened((name ? unescaped(name) : typed).trim());
+}
+
+/** Cuts a text to the length that the server accepts in a search. @param {string} text */
+export function shortened(text) {
   const { read } = new TextEncoder().encodeInto(text, new Uint8Array(longestSearch));
   return text.slice(0, read);
 }

@@ -1,4 +1,5 @@
 // Chooses the times, the keys, the figures and the advice that a problem's page shows. No side effects.
+import { groupByHint } from '../members.js';
 
 /** @typedef {{from: number, to: number}} Span */
 
@@ -9,6 +10,22 @@ const commitKinds = ['disk', 'commits'];
 
 /** Whether a problem is about one job, a crontab entry or hosts. Jobs needn't have locks. @param {{kind: string}} row */
 export const isOfJobs = ({ kind }) => ['job', 'line', 'machine', 'machines'].includes(kind);
+
+/** From how many jobs on their equal problems form a group. */
+const leastGroup = 4;
+
+/**
+ * Returns the rows in their order, each in a list of its own. Many jobs with the same problem share one list.
+ * @template {Pick<Api.ProblemRow, 'kind' | 'title' | 'keys'>} Row @param {Row[]} rows @returns {Row[][]}
+ */
+export function grouped(rows) {
+  const ofOneJob = rows.filter(({ kind, keys = [] }) => kind === 'job' && keys.length === 1);
+  return rows.flatMap((row) => {
+    const equal = ofOneJob.filter(({ title }) => title === row.title);
+    if (equal.length < leastGroup || !equal.includes(row)) return [[row]];
+    return row === equal[0] ? [equal] : [];
+  });
+}
 
 /** How many keys of a deadlock get a timeline. */
 const deadlockKeys = 3;
@@ -85,11 +102,11 @@ export function hasBeforeAndAfter({ series, from, step_ms: step }, field, start)
 
 /**
  * Returns the advice of the warning and of the cause. For rejections, both would say which limit to raise.
- * @param {Pick<Api.ProblemPage, 'row' | 'advice'>} page
+ * @param {Pick<Api.ProblemPage, 'row' | 'advice'>} page @returns {Pick<Api.Notice, 'hint' | 'advice'>[]}
  */
 export function adviceOf({ row, advice }) {
   const lines = row.kind === 'rejected' && advice ? [] : (row.concern?.lines ?? []);
-  return [...new Set([...lines.map((line) => line.hint), advice])].flatMap((text) => text || []);
+  return groupByHint([...lines, { hint: advice ?? '' }]).flatMap(([first]) => (first.hint ? first : []));
 }
 
 /**

@@ -5,6 +5,6 @@ import { Time } from '../parts/time.js';
 /** @param {{of: Api.RecordGap[]}} props */
 export function Gaps({ of: gaps }) {
   return gaps.map(({ from_ms: from, to_ms: to, text }) => {
-    return html`<p class="unknown">${text} This applies from <${Time} at=${from} /> to <${Time} at=${to} />.</p>`;
+    return html`<p class="unknown"><${Time} at=${from} /> to <${Time} at=${to} />: ${text}</p>`;
   });
 }

@@ -1,4 +1,4 @@
-// The list of problems for the page's time range. The server writes, groups and orders the rows.
+// The list of problems for the page's time range. The server writes and orders the rows.
 import { useState } from '../../vendor/hooks.mjs';
 import { html, Badge, Loading } from '../ui.js';
 import { isTrial } from '../appliance-state.js';
@@ -13,7 +13,8 @@ import { href, isOverviewCurrent, outage, overview } from '../state.js';
 import { chosenTeam, mineParameter } from '../team.js';
 import { Gaps } from './gaps.js';
 import { isAboutKey } from '../parts/match.js';
-import { Row } from './row.js';
+import { grouped } from './evidence.js';
+import { Group, Row } from './row.js';
 
 /** @typedef {import('../parts/data.js').Polled<Api.ProblemList>} PolledProblems */
 
@@ -29,10 +30,13 @@ const lateBegin = 30000;
 /** Many jobs or keys can have the same trouble, which must not push the other current rows off the screen. */
 const plentifulKinds = ['job', 'deadlock', 'queue', 'quota'];
 
-/** Returns the current rows that come after the first ones of their kind. @param {Api.ProblemRow[]} rows */
-function beyondFirst(rows) {
-  const kindOf = (/** @type {Api.ProblemRow} */ { concern }) => (concern?.incident ? 'job' : concern?.kind);
-  return plentifulKinds.flatMap((kind) => rows.filter((row) => kindOf(row) === kind).slice(firstRows.alike));
+/** From this share of timeouts and rejections on, the list isn't called clear. The figure above it would disagree. */
+const notableShare = 0.01;
+
+/** Returns the current items that come after the first ones of their kind. @param {Api.ProblemRow[][]} items */
+function beyondFirst(items) {
+  const kindOf = (/** @type {Api.ProblemRow[]} */ [{ concern }]) => (concern?.incident ? 'job' : concern?.kind);
+  return plentifulKinds.flatMap((kind) => items.filter((item) => kindOf(item) === kind).slice(firstRows.alike));
 }
 
 function currentConcerns() {
@@ -66,36 +70,42 @@ export function ProblemList({ of: { data: list, problem }, isRest = false }) {
   if (!list) return isCurrent ? html`<${Loading} />` : html`<${Unlisted} problem=${problem} />`;
   const { rows, now_ms: now } = list;
   const problems = rows.filter((row) => !row.neutral);
-  const current = problems.filter((row) => row.current);
-  const earlier = problems.filter((row) => !row.current);
-  const changes = rows.filter((row) => row.neutral);
-  const tally = `${current.length || 'none'} now, ${earlier.length || 'none'} earlier`;
+  const current = grouped(problems.filter((row) => row.current));
+  const earlier = grouped(problems.filter((row) => !row.current));
+  const changes = rows.filter((row) => row.neutral).map((row) => [row]);
   const isClear = problems.length === 0 && !isRest && isCurrent && list.complete && !isTrial();
   const beginsLate = list.from_ms > pageRange().from + lateBegin;
   return html`<section class="card flush problem-list ${isCurrent ? '' : 'old'}" aria-labelledby="problems">
     <header>
       <h2 id="problems">${isRest ? 'Other problems' : 'Problems'}</h2>
-      ${problems.length > 0 && isCurrent && html`<span class="tally">${tally}</span>`}
-      ${isClear && html`<${AllClear} gaps=${list.gaps} />`}
+      ${current.length === 0 && earlier.length > 0 && isCurrent && html`<span>None now</span>`}
+      ${isClear && html`<${AllClear} of=${list} />`}
       ${!isCurrent && html`<span class="not-known"><${Badge}>out of date<//> The leader is not responding.</span>`}
-      ${beginsLate && html`<span class="muted">The records begin at <${Time} at=${list.from_ms} />.</span>`}
+      ${beginsLate && html`<span class="muted" title="The records begin then">since <${Time} at=${list.from_ms} /></span>`}
       <a class="more" href=${href('/history')}>Show all events</a>
     </header>
     <${Rows} of=${current} now=${now} folded=${beyondFirst(current)} />
+    ${earlier.length > 0 && html`<h3>Earlier</h3>`}
     <${Rows} of=${earlier} now=${now} folded=${earlier.slice(firstRows.earlier)} />
     ${changes.length > 0 && html`<${Changes} of=${changes} now=${now} />`}
     <${Gaps} of=${list.gaps} />
   </section>`;
 }
 
-/** @param {{gaps: Api.RecordGap[]}} props */
-function AllClear({ gaps }) {
+/** @param {{of: Api.ProblemList}} props */
+function AllClear({ of: { gaps, requests } }) {
   const where = chosenTeam() ? ' in your namespaces' : '';
+  const { requests: all = 0, timeouts = 0, rejected = 0 } = requests?.total ?? {};
+  if (timeouts + rejected > notableShare * all) {
+    return html`<a class="unexplained" href=${href('/requests')}>
+      ${count(timeouts + rejected)} of ${counted(all, 'request')} timed out or got rejected
+    </a>`;
+  }
   if (gaps.length > 0) return html`<span>None${where} now, and none in the records that exist.</span>`;
   return html`<span class="all-clear"><${Badge} kind="ok">No problems${where}<//></span>`;
 }
 
-/** @param {{of: Api.ProblemRow[], now: number}} props */
+/** @param {{of: Api.ProblemRow[][], now: number}} props */
 function Changes({ of: changes, now }) {
   return html`<details class="changes">
     <summary>${counted(changes.length, 'harmless change')}</summary>
@@ -103,7 +113,7 @@ function Changes({ of: changes, now }) {
   </details>`;
 }
 
-/** @param {{of: Api.ProblemRow[], folded: Api.ProblemRow[], now: number}} props */
+/** @param {{of: Api.ProblemRow[][], folded: Api.ProblemRow[][], now: number}} props */
 function Rows({ of: rows, folded, now }) {
   const [showsAll, setShowsAll] = useState(false);
   if (rows.length === 0) return null;
@@ -111,8 +121,12 @@ function Rows({ of: rows, folded, now }) {
   const more = html`<footer>
     <button type="button" class="small" onClick=${() => setShowsAll(true)}>Show ${count(folded.length)} more</button>
   </footer>`;
-  return html`<ul>${shown.map((row) => html`<${Row} key=${row.id} of=${row} now=${now} />`)}</ul>
-    ${shown.length < rows.length && more}`;
+  const items = shown.map((item) =>
+    item.length > 1
+      ? html`<${Group} key=${item[0].title} of=${item} now=${now} />`
+      : html`<${Row} key=${item[0].id} of=${item[0]} now=${now} />`,
+  );
+  return html`<ul>${items}</ul>${shown.length < rows.length && more}`;
 }
 
 /** Shows only the current problems, which the overview has too. @param {{problem: PolledProblems['problem']}} props */

@@ -1,8 +1,9 @@
 // One row of the list of problems. It leads to the problem's page.
+import { useState } from '../../vendor/hooks.mjs';
 import { html, Key, Name } from '../ui.js';
 import { counted } from '../contention/text.js';
-import { keyText, splitAtQuantities } from '../format.js';
 import { LastLine } from '../output.js';
+import { Sentence } from '../parts/controls.js';
 import { Time } from '../parts/time.js';
 import { href } from '../state.js';
 
@@ -27,11 +28,32 @@ export function Row({ of: row, now }) {
           ${who && who !== where && html`<small><${Name} of=${who} /></small>`}
         </div>
       </div>
-      <div class="summary">${prose(row.summary)}${row.output_of && html`<${LastLine} query=${row.output_of} />`}</div>
+      <div class="summary">
+        <p><${Sentence} text=${row.summary} /></p>${row.output_of && html`<${LastLine} query=${row.output_of} />`}
+      </div>
       <span class="amount">${amountOf(row)}</span>
       <${When} of=${row.chart} />
       <${Times} of=${row} />
     </div>
+  </li>`;
+}
+
+/** The equal problems of many jobs, as one row that opens. @param {{of: Api.ProblemRow[], now: number}} props */
+export function Group({ of: rows, now }) {
+  const [isOpen, setOpen] = useState(false); // a closed group requests no output
+  const worst = rows.find((row) => row.severe) ?? rows[0];
+  const names = rows.map((row) => row.where);
+  const toggled = (/** @type {Event & {currentTarget: HTMLDetailsElement}} */ event) =>
+    setOpen(event.currentTarget.open);
+  return html`<li data-row class="group ${toneOf(worst)} ${worst.current ? 'current' : ''}">
+    <details onToggle=${toggled}>
+      <summary class="line">
+        <span class="subject"><span class="what">${worst.title}</span><b>${counted(rows.length, 'job')}</b></span>
+        <span class="summary"><${Sentence} text=${names.join(', ')} /></span>
+        <${Times} of=${{ current: worst.current, to_ms: Math.max(...rows.map((row) => row.to_ms ?? 0)) }} />
+      </summary>
+      <ul>${isOpen && rows.map((row) => html`<${Row} key=${row.id} of=${row} now=${now} />`)}</ul>
+    </details>
   </li>`;
 }
 
@@ -49,7 +71,7 @@ export function problemLink(problem) {
   return href('/problem', { ...problem, since: '' });
 }
 
-/** @param {{of: Api.ProblemRow}} props */
+/** @param {{of: Pick<Api.ProblemRow, 'from_ms' | 'to_ms' | 'current'>}} props */
 function Times({ of: { from_ms: from = 0, to_ms: to = 0, current } }) {
   const hasStart = from > 0 && (current || to - from >= 1000);
   return html`<span class="last">
@@ -73,11 +95,4 @@ export function When({ of: parts }) {
   return html`<svg class="when" viewBox="0 0 ${parts.length} ${chartHeight}" preserveAspectRatio="none" aria-hidden="true">
     <path d=${bars.join('')} />
   </svg>`;
-}
-
-/** Shows the server's sentences, and keeps each number on one line with its unit. @param {string} text */
-export function prose(text) {
-  return splitAtQuantities(keyText(text)).map((part, i) =>
-    i % 2 ? html`<span class="quantity">${part}</span>` : part,
-  );
 }
