@@ -241,6 +241,11 @@ func (s *resultSet) fitOf(name string) fit {
 
 // ranked sorts the results, and keeps a kind with many of them from hiding the others.
 func (s *resultSet) ranked() []*searchResult {
+	isKey := s.found[resultID{keyResult, s.text}] != nil
+	if pattern := s.found[resultID{patternResult, s.text}]; isKey && pattern != nil {
+		pattern.fit = fitsInOtherCase // a key can contain a star
+	}
+
 	var further []*searchResult
 	leading := []*searchResult{}
 	ofKind := map[string]int{}

@@ -44,7 +44,10 @@ func shop(t *testing.T) *world {
 func TestOneSearchFindsEverythingWithTheBestFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := shop(t)
+		w.acquire(w.client("mailer[8]"), "glob*key", 0)
+		time.Sleep(time.Second)
 		for text, want := range map[string]string{
+			"glob*key": "key glob*key", "glob*": "pattern glob*",
 			"order": "pattern order:*", "ord*": "pattern ord*", "order:69": "key order:69", " ORDER:699 ": "key order:699",
 			"reord": "job reorder", "Inbox": "key Inbox", "inb": "key Inbox", "shop": "program shop-* app", "shop-* app": "program shop-* app",
 			"qj7wb": "client " + secondPod, firstPod + "[1]": "client " + firstPod, "cart:*": "", "cart": "",
