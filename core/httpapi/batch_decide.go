@@ -43,8 +43,12 @@ func (s *Server) decideBatch(ctx context.Context, t *task) reply {
 		return noMemory.reply()
 	}
 
+	decide := s.decideEntries
+	if t.request.op == wire.OpRenew {
+		decide = s.decideRenewals
+	}
 	opened := time.Now()
-	entries := s.decideEntries(ctx, t)
+	entries := decide(ctx, t)
 	took := time.Since(opened)
 
 	rs := newResults(len(t.request.locks))

@@ -37,6 +37,9 @@ func withSlowCommits(t *testing.T, test func(n *testNode, log *slowLog)) {
 				t.Errorf("batches still use %d slots and %d bytes", l.window.used, l.memory.used.Load())
 			}
 		}
+		if len(n.api.copies.lent) != 0 {
+			t.Errorf("%d entries are still offered to copies", len(n.api.copies.lent))
+		}
 	})
 }
 
@@ -75,8 +78,8 @@ func TestEntriesOfABatchShareCommits(t *testing.T) {
 func TestFullBatchesDelayNeitherSingleRenewalsNorSmallBatches(t *testing.T) {
 	withSlowCommits(t, func(n *testNode, log *slowLog) {
 		var full []*pending
-		for range 5 {
-			full = append(full, n.post("renew", copiesOf(firstEntry, maxBatchEntries)))
+		for i := range 5 {
+			full = append(full, n.post("renew", renewalsFrom(i*maxBatchEntries, maxBatchEntries)))
 		}
 		log.commitOne()
 		single, small := n.post("renew", firstEntry), n.post("renew", copiesOf(firstEntry, 30))
@@ -131,7 +134,7 @@ func TestBatchKeepsItsDecidedResultsIfTheLeaderFails(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withSlowCommits(t, func(n *testNode, log *slowLog) {
 				start := time.Now()
-				begun := n.post("renew", copiesOf(firstEntry, maxBatchEntries))
+				begun := n.post("renew", renewalsFrom(0, maxBatchEntries))
 				log.commitOne()
 				undecided := n.post("renew", batchOf(firstEntry, "{}"))
 				test.fail(n.service)

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net"
@@ -58,7 +59,7 @@ func startLeader(t *testing.T, c Config, ln net.Listener) (*testNode, *slowLog) 
 		ln = n.port
 	}
 	c.Service, c.Node, c.Cluster, c.Tokens = w.service, n, n, testTokens
-	c.MaxConnections, c.Logger = testConnections, slog.New(slog.DiscardHandler)
+	c.MaxConnections, c.Logger = cmp.Or(c.MaxConnections, testConnections), slog.New(slog.DiscardHandler)
 	n.api = New(c)
 	n.api.Serve(ln, func(err error) { t.Error(err) })
 	t.Cleanup(func() {

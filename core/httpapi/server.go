@@ -90,6 +90,7 @@ type Server struct {
 	releases releases
 	router   router
 	lanes    map[wire.Op]*lane
+	copies   copies
 
 	identities latest[lock.Identity]
 
