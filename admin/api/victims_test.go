@@ -43,7 +43,7 @@ func TestAllAnswersNameTheOutageThatEndedARun(t *testing.T) {
 			t.Errorf("after a signal: %+v", last)
 		}
 
-		const cause = ": it could not renew its lease during the outage of 45s at 2000-01-01 00:00:10 UTC"
+		const cause = ": it could not renew its lease during the outage of 45 s at 2000-01-01 00:00:10 UTC"
 		for i, heading := range []string{"lost", "interrupted"} {
 			var job jobs.Job
 			var run apitypes.RunDetails

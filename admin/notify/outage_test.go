@@ -113,7 +113,7 @@ func TestAnOutageOfAllNodesIsPostedOnceAndEachJobReportsItsOwnLoss(t *testing.T)
 		c.expire("billing/a")
 		c.run("survivor", lock.Succeeded)
 		c.pass(aWhile)
-		const loss = `job "billing/a": lost: it could not renew its lease during the outage of 1m17s at 2000-01-01 00:02:00 UTC`
+		const loss = `job "billing/a": lost: it could not renew its lease during the outage of 1 min 17 s at 2000-01-01 00:02:00 UTC`
 		c.wantChat("chat", loss)
 		c.wantChat("team", loss)
 		c.wantIncidents(summary)
@@ -162,7 +162,7 @@ func TestAShortOutageIsNamedOnlyByTheJobThatItEnds(t *testing.T) {
 		c.pass(testLease)
 		c.expire("a")
 		c.pass(aWhile)
-		c.wantChat("chat", `job "a": lost: it could not renew its lease during the outage of 6s`)
+		c.wantChat("chat", `job "a": lost: it could not renew its lease during the outage of 6 s`)
 		c.wantIncidents()
 	})
 }
@@ -322,7 +322,7 @@ func TestAFailureThatAnOutageHeldBackMayBeTheRunsOwn(t *testing.T) {
 			Held: time.Minute, Lease: testLease, Unrenewed: 3 * time.Second, Details: &events.Details{Outcome: lock.Failed.String()},
 		}}, 0)
 		c.pass(aWhile)
-		c.wantChat("team", "failed: it failed by itself, or it could not renew its lease during the outage of 1m")
+		c.wantChat("team", "failed: it failed by itself, or it could not renew its lease during the outage of 1 min")
 	})
 }
 

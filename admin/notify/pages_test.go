@@ -164,7 +164,7 @@ func TestAFailurePagesWhenItsRetryIsSlow(t *testing.T) {
 		retry := c.startOn("db-2")
 		c.quietFor(time.Minute)
 		c.pass(time.Minute)
-		c.wantPosts(each("is slow", "failed"), each("is slow: still running for 1m1s, longer than its limit of 1m (on db-2"))
+		c.wantPosts(each("is slow", "failed"), each("is slow: still running for 1 min 1 s, longer than its limit of 1 min (on db-2"))
 		c.end(retry, lock.Succeeded)
 		c.wantResolved("is no longer slow", "has recovered")
 	})

@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
@@ -311,9 +310,7 @@ func (p *pile) what(key string, holdEnded bool) string {
 	return "no single cause explains the waits for " + key
 }
 
-var unitSpaces = strings.NewReplacer("µs", " µs ", "ms", " ms ", "s", " s ", "m", " min ", "h", " h ", "d", " d ")
-
 // spoken formats a length in ms for a sentence: "4 min 10 s".
 func spoken(ms units.Millis) string {
-	return strings.TrimSpace(unitSpaces.Replace(duration.Measured(ms.Duration())))
+	return display.Spoken(ms.Duration())
 }

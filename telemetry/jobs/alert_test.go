@@ -67,7 +67,7 @@ func TestAHungDailyJobAlertsWithinMinutes(t *testing.T) {
 	w.run(nightly, "1 02:00", lock.Succeeded)
 	token := w.start(nightly, "2 02:00", lock.Alerts{})
 	w.want("2 02:05", Running, "", "running")
-	j := w.want("2 02:06", Slow, "succeeded running", "still running for 6m, normally 1s")
+	j := w.want("2 02:06", Slow, "succeeded running", "still running for 6 min, normally 1 s")
 	if !j.Alerting || !j.SlowAt.Equal(w.time("2 02:05").Add(time.Second)) || !strings.Contains(j.Advice, "locks stop") {
 		t.Errorf("got %+v", j)
 	}
@@ -76,7 +76,7 @@ func TestAHungDailyJobAlertsWithinMinutes(t *testing.T) {
 }
 
 func TestTheSummaryBeginsWithTheNewestProblem(t *testing.T) {
-	for warnAfter, begin := range map[time.Duration]string{0: "still running for 5m, normally 1s; ", time.Hour: ""} {
+	for warnAfter, begin := range map[time.Duration]string{0: "still running for 5 min, normally 1 s; ", time.Hour: ""} {
 		w := newTable(t)
 		w.run(minutely, "1 02:00", lock.Succeeded)
 		w.run(minutely, "1 02:01", lock.Failed)
@@ -212,7 +212,7 @@ func TestAlertAfterDoesNotHideAHungRetry(t *testing.T) {
 	w.end(w.start(nightly, "1 02:00", alerts), "1 02:00", lock.Failed)
 	w.start(nightly, "1 02:01", alerts)
 	w.wantProblems("1 02:03", "", true)
-	w.want("1 02:03", Failing, "failed running", "still running for 2m, longer than its limit of 1m; before that: failed")
+	w.want("1 02:03", Failing, "failed running", "still running for 2 min, longer than its limit of 1 min; before that: failed")
 	_, sum := Survey([]*Status{statusAt(w.record(), w.time("1 02:03")), statusAt(daily(on(1, lock.Failed)), w.time("1 02:03"))})
 	if sum.Message != "2 jobs need attention (1 failing, 1 slow)" {
 		t.Errorf("got %+v", sum)

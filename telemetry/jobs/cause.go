@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/internal/base/display"
 )
 
 // Causes is what the history knows about runs. It owns the times of outages and the causes of waits. All times are Unix
@@ -37,9 +37,9 @@ func outageOf(id string, times lock.Outage) *Outage {
 	return &Outage{ID: id, From: times.From.Milliseconds(), To: times.To.Milliseconds()}
 }
 
-// OutageText returns a phrase such as "the outage of 39s at 2026-03-01 12:03:10 UTC".
+// OutageText returns a phrase such as "the outage of 39 s at 2026-03-01 12:03:10 UTC".
 func OutageText(o *Outage) string {
-	length := duration.Flag((time.Duration(o.To-o.From) * time.Millisecond).Round(time.Second))
+	length := display.Spoken((time.Duration(o.To-o.From) * time.Millisecond).Round(time.Second))
 	return fmt.Sprintf("the outage of %s at %s", length, time.UnixMilli(o.From).UTC().Format(time.DateTime+" MST"))
 }
 

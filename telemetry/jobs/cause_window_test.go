@@ -41,7 +41,7 @@ func TestOnlyAnOutageInTheTimeToAskExplainsATick(t *testing.T) {
 
 func TestHostsAreNotBlamedForAPeriodWithAnOutage(t *testing.T) {
 	const start, blame = 2*day + 2*time.Hour, "no host started it"
-	const excuse = "no request arrived for a period that overlaps the outage of 1h at 1970-01-03 02:00:00 UTC"
+	const excuse = "no request arrived for a period that overlaps the outage of 1 h at 1970-01-03 02:00:00 UTC"
 	for outage, want := range map[lock.Outage]string{
 		{From: start, To: start + time.Hour}:   excuse,
 		{From: start, To: start + time.Second}: blame,

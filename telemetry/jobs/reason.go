@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/internal/base/display"
 )
 
 // summary explains the state of a job whose other fields are set. The newest problem comes first.
@@ -129,7 +129,7 @@ func successReason(j *lock.Job, success lock.Run, now time.Time, c Causes) strin
 	startedByCron := success.PlanID != 0 && !success.Chosen && !success.Again
 	delay := success.Start - success.For
 	if startedByCron && delay > j.Plan.LateAfter {
-		return "started " + duration.Flag(delay.Round(time.Second)) + " after its scheduled time"
+		return "started " + display.Spoken(delay.Round(time.Second)) + " after its scheduled time"
 	}
 	return RunOf(success, now).Text
 }
@@ -162,7 +162,7 @@ func (f *Job) lateReason(j *lock.Job) string {
 }
 
 func (f *Job) overdueReason(j *lock.Job) string {
-	text := "no success for more than " + duration.Flag(j.Overdue)
+	text := "no success for more than " + display.Spoken(j.Overdue)
 	if len(f.Runs) == 0 {
 		return text
 	}

@@ -161,7 +161,7 @@ func TestAJobIsLateOnlyAfterATick(t *testing.T) {
 	w.want("4 02:06", Late, "succeeded not_asked", "no host started the run scheduled for 2027-01-04 02:00 UTC")
 	w.want("6 02:04", Late, "succeeded not_asked", "no host started the 2 runs scheduled since 2027-01-04 02:00 UTC")
 	w.run(weekdays, "6 09:00", lock.Succeeded)
-	j = w.want("6 12:00", Succeeded, "succeeded not_asked succeeded", "started 7h after its scheduled time")
+	j = w.want("6 12:00", Succeeded, "succeeded not_asked succeeded", "started 7 h after its scheduled time")
 	if j.Runs[1].Periods != 2 || UnaskedReason(statusAt(w.record(), j.Now), j.Now, nil) != j.Runs[1].Text {
 		t.Errorf("got %+v", j.Runs[1])
 	}

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/internal/base/display"
 )
 
 // SlowHint ends a message about a slow run. Such a run raises no limit, so the next one of its length is slow again.
@@ -35,13 +35,13 @@ func isSlow(j *lock.Job, now *Clock) bool {
 
 // SlowReason describes a current run that is too long.
 func SlowReason(j *lock.Job, now time.Time) string {
-	text := "still running for " + duration.Measured(unix(now)-OldestRun(j).Start)
+	text := "still running for " + display.Spoken(unix(now)-OldestRun(j).Start)
 	usual := j.UsualDuration()
 	switch {
 	case usual != 0:
-		return text + ", normally " + duration.Measured(usual)
+		return text + ", normally " + display.Spoken(usual)
 	case j.WarnAfter != 0:
-		return text + ", longer than its limit of " + duration.Flag(j.WarnAfter)
+		return text + ", longer than its limit of " + display.Spoken(j.WarnAfter)
 	}
 	return text + ", with no earlier success to compare it with"
 }

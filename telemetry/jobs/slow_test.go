@@ -82,7 +82,7 @@ func TestAHangAfterAStallAlertsAsSoonAsTheStall(t *testing.T) {
 		w.begin()
 		w.now += 61 * time.Second
 		j := Explained(w.record(), Time(w.now), nil)
-		if j.State != Slow || j.Text != "still running for 1m1s, normally 1s" || j.Steps[1].Text != SlowHint {
+		if j.State != Slow || j.Text != "still running for 1 min 1 s, normally 1 s" || j.Steps[1].Text != SlowHint {
 			t.Fatalf("got %+v", j)
 		}
 		w.now += 8*time.Hour - 61*time.Second

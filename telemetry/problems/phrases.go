@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/internal/base/display"
 )
 
 const (
@@ -52,9 +52,7 @@ func FirstOf(names []string) string {
 	return fmt.Sprintf("%s and %d more", names[0], len(names)-1)
 }
 
-var unitSpaces = strings.NewReplacer("µs", " µs ", "ms", " ms ", "s", " s ", "m", " min ", "h", " h ", "d", " d ")
-
 // Spoken formats a duration for a sentence: "4 min 10 s".
 func Spoken(d time.Duration) string {
-	return strings.TrimSpace(unitSpaces.Replace(duration.Measured(d)))
+	return display.Spoken(d)
 }
