@@ -1,11 +1,13 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"slices"
 	"strconv"
@@ -17,6 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/jsonbody"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/telemetry/events"
@@ -322,6 +325,10 @@ func (a *lockRoutes) dropWaiter(w http.ResponseWriter, r *http.Request) error {
 		return badRequest(messageInvalidKey)
 	}
 	return a.actions.do(w, r, "drop-waiter", body, func(context.Context) error {
+		queue, _ := a.Locks.Queue(body.Key, 0, math.MaxInt)
+		if i := slices.IndexFunc(queue, func(w service.Waiter) bool { return w.ID == id }); i >= 0 {
+			body.Client = cmp.Or(queue[i].Holder.Name, queue[i].Holder.Addr) // nobody knows its ID afterwards
+		}
 		if err := a.Locks.DropWaiter(body.Key, id); err != nil {
 			return lockProblem(err)
 		}

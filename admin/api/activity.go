@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"net/http"
 	"net/url"
@@ -16,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/admin/story"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/units"
@@ -50,6 +50,7 @@ func (a *historyRoutes) activity(w http.ResponseWriter, r *http.Request) error {
 		Outages: outagesOf(inRange), Omitted: found.Omitted,
 		FailuresCompleteSince: found.FailuresSince.Millis(), OmittedFailures: found.OmittedFailures,
 		BucketsFrom: found.BucketsFrom.Millis(), BucketsTo: found.BucketsTo.Millis(), Gaps: gapsOf(found.Gaps), FailedTries: found.Tries,
+		OnlyCounted: gapsOf(found.OnlyCounted),
 	}
 	if found.More != 0 {
 		f.Next = strconv.FormatInt(int64(found.More), 10)
@@ -65,6 +66,11 @@ func (a *historyRoutes) activity(w http.ResponseWriter, r *http.Request) error {
 			entry.Action = pastActionOf(e, q.Operators)
 			entry.Event.Text = q.TextOf(e)
 		}
+		shown := entry.Event
+		if q.Operators {
+			shown.Operator = e.Operator
+		}
+		entry.Event.Words = story.Of(&shown)
 		f.Entries = append(f.Entries, entry)
 	}
 	answer.JSON(w, f)
@@ -130,15 +136,9 @@ func activityRange(v url.Values, now time.Time) (from, to units.Micros, err erro
 // actionEvent returns the event for the result of an action. Its text and target are part of the history's stored
 // format, which Operator.Complete decodes. Another form needs a new format number.
 func actionEvent(line *audit.Line) events.Event {
-	var target []string
-	for _, name := range slices.Sorted(maps.Keys(line.Target)) {
-		if name != "key" {
-			target = append(target, name+" "+line.Target[name])
-		}
-	}
 	return events.Event{
 		Kind: events.Action, Key: line.Target["key"], Text: line.Action + ", " + line.Outcome + ": " + line.Reason,
-		Operator: &events.Operator{User: line.User, Target: strings.Join(target, ", ")},
+		Operator: &events.Operator{User: line.User, Target: events.TargetOf(line.Target)},
 	}
 }
 

@@ -123,7 +123,7 @@ func (a *API) routes() []route {
 		get("/job", a.jobs.job, "key").with(needsCopy).unlimited(),
 		get("/run", a.jobs.runDetails, "key", "token", "other_starts").with(needsCopy),
 		only(access.Operator, get("/run/output", a.jobs.runOutput, "key", "token")).with(needsHistory).forTeams(),
-		get("/timeline", a.history.timeline, "key", "client", "since", "from", "to", "group", "id", "in",
+		get("/timeline", a.history.timeline, "runs", "key", "client", "since", "from", "to", "group", "id", "in",
 			"before", "limit",
 			"sample", "result", "match", "program").with(needsHistory),
 		get("/holds", a.history.holdSummary, "key", "match", "client", "program", "since", "from", "to",

@@ -130,7 +130,7 @@ func (w *world) config(rows *table.Table, lines *charts.Charts, log *audit.Log) 
 			Inventory:     func() inventory.Inventory { return inventory.Inventory{} },
 			Operator:      func(context.Context) []*x509.Certificate { return nil },
 			TestReceivers: func(context.Context, string) ([]apitypes.ReceiverTest, error) { return nil, nil },
-			Notified:      func(string, int64) json.RawMessage { return nil },
+			Notified:      func(string, int64, bool) json.RawMessage { return nil },
 		},
 		StatusConfig: StatusConfig{
 			BackupDir: "no-backups", ClusterName: none, ConsoleURL: none, ExportFailure: none,
@@ -307,7 +307,7 @@ func (fakeTraces) Recent() []Trace {
 		ID: "00ff", Key: "k", Outcome: "granted", Owner: "7", KeptFor: "slow", Began: began, Took: 1500 * time.Microsecond,
 		Spans: []Span{
 			{ID: "01", Name: "acquire", Began: began, Took: 1500 * time.Microsecond, Attributes: map[string]string{"ticketing.key": "k"}},
-			{ID: "02", Parent: "01", Name: "queue", Began: began.Add(250 * time.Microsecond), Took: time.Millisecond, Attributes: map[string]string{}, Links: []SpanLink{{"aa", "bb"}}},
+			{ID: "02", Parent: "01", Name: "queue", Began: began.Add(250 * time.Microsecond), Took: time.Millisecond, Attributes: map[string]string{}, Links: []SpanLink{{Trace: "aa", Span: "bb"}}},
 		},
 	}}
 }

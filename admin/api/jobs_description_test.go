@@ -88,7 +88,7 @@ func TestJobsWithSchedulesMatchTheDescription(t *testing.T) {
 	w.api.Memory.History.Served(history.Term{From: units.MicrosOf(outage.To), Until: units.UnixMicros(time.Now())})
 	seen := map[string]bool{ // these need more than a record
 		"cooldown_until": true, "stoppable": true, "incidents": true, "incidents_since": true,
-		"earlier_runs": true, "runs_since": true, "skips_since": true,
+		"earlier_runs": true, "runs_since": true, "skips_since": true, "clients": true, "unusual": true, "has_page": true,
 	}
 	check := func(path, query string) {
 		var got any

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/story"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -68,6 +69,15 @@ func (a *lockRoutes) waiterOf(w *service.Waiter) apitypes.Waiter {
 
 func decimal(n uint64) string { return strconv.FormatUint(n, 10) }
 
+// formOf returns the state of a key. Unlike in the lock table, its grant has also aged during outages.
+func (a *reader) formOf(k *service.Key) table.Form {
+	f := table.FormOf(k)
+	if k.Held {
+		f.HeldFor = a.Memory.History.RealAge(k.Token, k.HeldFor).Milliseconds()
+	}
+	return f
+}
+
 // holderRows is how many current grants of a key an answer contains.
 const holderRows = 100
 
@@ -101,7 +111,16 @@ func (a *lockRoutes) key(w http.ResponseWriter, r *http.Request) error {
 	}
 	k := a.Locks.Key(key)
 	now := time.Now()
-	f := apitypes.KeyDetails{Row: table.FormOf(&k), Queue: []apitypes.Waiter{}, Grants: []apitypes.PastGrant{}, Holders: []table.Form{}, Now: now.UnixMilli()}
+	abandoned := a.Memory.History.AbandonedReleases(key)
+	formOf := func(g *service.Key) table.Form {
+		f := a.reader.formOf(g)
+		f.Releasing = a.Locks.Evicts(key, g.Token)
+		if !f.Releasing {
+			f.ReleaseAbandoned = int64(abandoned[f.Token])
+		}
+		return f
+	}
+	f := apitypes.KeyDetails{Row: formOf(&k), Queue: []apitypes.Waiter{}, Grants: []apitypes.PastGrant{}, Holders: []table.Form{}, Now: now.UnixMilli()}
 	grants := a.reader.grantsAfter(&k, after, skip, holderRows+1)
 	if len(grants) > holderRows {
 		grants = grants[:holderRows]
@@ -109,7 +128,7 @@ func (a *lockRoutes) key(w http.ResponseWriter, r *http.Request) error {
 	}
 	for _, g := range grants {
 		g.Waiters, g.Oldest, g.InProgress = k.Waiters, k.Oldest, k.InProgress
-		f.Holders = append(f.Holders, table.FormOf(&g))
+		f.Holders = append(f.Holders, formOf(&g))
 	}
 	f.Job, f.Pause = a.Locks.Job(key) != nil, jobs.PauseOf(k.Pause)
 	if k.Held {
@@ -140,11 +159,14 @@ func (a *lockRoutes) holder(h lock.Holder) apitypes.KeyHolder {
 }
 
 func pastOf(h *history.Holding, now time.Time) apitypes.PastGrant {
-	return apitypes.PastGrant{
+	f := apitypes.PastGrant{
 		Token: decimal(h.Token), Owner: decimal(h.Owner), Client: h.Client, Address: h.Address, End: string(h.End),
 		HeldFor: (h.Ended - h.Granted).Millis(), Renewed: h.Renewals, Ago: ageOf(h.Ended, now), Waited: h.Waited, Cooldown: units.Millis(h.Cooldown),
 		Details: h.Details.For(h.End),
 	}
+	end := events.Form{Kind: h.End, Client: f.Client, Address: f.Address, Held: f.HeldFor, Details: f.Details}
+	f.Words = story.OfLive(&end)
+	return f
 }
 
 // validKey reports whether a key can be acquired.

@@ -12,7 +12,9 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/admin/story"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
@@ -31,6 +33,8 @@ type auditForm struct {
 type auditLine struct {
 	audit.Line
 	Log string `json:"log"` // ID of the node that wrote the entry
+
+	Words apitypes.Words `json:"words,omitzero"`
 }
 
 // auditNode is a node that has or had a log.
@@ -56,7 +60,7 @@ func (a *historyRoutes) audit(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if v.Get("local") == "1" {
-		answer.JSON(w, a.ownAudit(q))
+		answer.JSON(w, a.ownAudit(q).inWords())
 		return nil
 	}
 
@@ -69,8 +73,16 @@ func (a *historyRoutes) audit(w http.ResponseWriter, r *http.Request) error {
 	f.noteLostActions(past, q)
 	a.noteUnknownPast(&f, q)
 	a.addRemovedNodes(&f, q)
-	answer.JSON(w, f)
+	answer.JSON(w, f.inWords())
 	return nil
+}
+
+// inWords adds the words to each line.
+func (f auditForm) inWords() auditForm {
+	for i := range f.Lines {
+		f.Lines[i].Words = story.OfAuditLine(&f.Lines[i].Line)
+	}
+	return f
 }
 
 func auditQueryOf(v url.Values) (q auditQuery, err error) {
@@ -90,7 +102,7 @@ func (a *historyRoutes) ownAudit(q auditQuery) auditForm {
 	if a.Audit != nil {
 		f.File = a.Audit.Name()
 		for _, line := range a.Audit.Last(math.MaxInt) {
-			f.Lines = append(f.Lines, auditLine{line, self})
+			f.Lines = append(f.Lines, auditLine{Line: line, Log: self})
 		}
 		if began := a.Audit.Began(); !began.IsZero() {
 			f.Nodes[0].Began = units.UnixMillis(began)

@@ -602,6 +602,15 @@ paths:
             maximum: 2000
             default: 200
           description: "page size"
+        - name: runs
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: >-
+            set to 1, with the key of a job, to get `runs` instead of `events`. They join the job's record with the
+            range's events, and `gaps` then says when runs may be missing
         - name: sample
           in: query
           required: false
@@ -1136,6 +1145,11 @@ paths:
           required: false
           schema: {type: string}
           description: "the version of the record that the caller already has"
+        - name: tested
+          in: query
+          required: false
+          schema: {type: string, enum: ["1"]}
+          description: "the receiver has just accepted a test from the caller, so a failed message is sent again at once"
         - name: local
           in: query
           required: false
@@ -4519,6 +4533,12 @@ components:
         stoppable:
           type: boolean
           description: "the holder can be asked to stop"
+        releasing:
+          type: boolean
+          description: "only in GET /key: a forced release waits for the holder, whose renewals are refused"
+        release_abandoned_ms:
+          type: integer
+          description: "only in GET /key: the Unix time at which a restart or failover ended the wait of a forced release"
         stop: {$ref: "#/components/schemas/Stop"}
         paused:
           type: boolean
@@ -4706,12 +4726,39 @@ components:
         text:
           type: string
           description: "all of this in whole sentences"
+    Words:
+      description: "an event in words for people, which can change in any version. The texts have no clock times"
+      type: object
+      additionalProperties: false
+      required: [title, text]
+      properties:
+        title:
+          type: string
+          description: "a word or two, such as `expired`"
+        tone:
+          type: string
+          enum: [ok, accent, warn, bad]
+          description: "absent for an ordinary event"
+        text:
+          type: string
+          description: "one sentence, without its period"
+        notes:
+          type: array
+          items: {type: string}
+          description: "what else a reader should know"
+        wait:
+          type: string
+          description: "how long an acquire waited and why, as a phrase that can follow the client's name"
+        until_ms:
+          type: integer
+          description: "the Unix time at which the pause that an action asked for was to end"
     PastEvent:
       description: "an event of the past, with the same kinds as the live events"
       type: object
       additionalProperties: false
       required: [id, ago_ms, at_ms, kind, key, client, address, token, waited_ms, held_for_ms, renewals, holder, text]
       properties:
+        words: {$ref: "#/components/schemas/Words"}
         outcome: {$ref: "#/components/schemas/GrantOutcome"}
         exit_code: {type: integer}
         signal: {type: integer}
@@ -4782,6 +4829,9 @@ components:
           required: [count, from_ms]
           properties:
             count: {type: integer}
+            partial:
+              type: boolean
+              description: "some rejections were only counted, so the series may have been larger and longer"
             from_ms:
               type: integer
               description: "Unix time of the first try; at_ms is that of the last"
@@ -4814,7 +4864,7 @@ components:
           type: string
           description: >-
             granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected,
-            unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed,
+            waiter_dropped, unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed,
             deadlock, deadlock_ended, outage, pile_up, failed_tries or watched. That is the end of a watched run, at its true time:
             token is its number, and held_for_ms its duration
         key: {type: string}
@@ -5802,6 +5852,10 @@ components:
       additionalProperties: false
       required: [now_ms, from_ms, complete_since_ms, failures_complete_since_ms, omitted, events, minutes, next]
       properties:
+        runs:
+          type: array
+          items: {$ref: "#/components/schemas/JobRun"}
+          description: "with runs=1: the job's runs and skipped starts, oldest first"
         sampled:
           type: boolean
           description: "sample=1 has left events out"
@@ -5924,6 +5978,10 @@ components:
         - outages
         - omitted
       properties:
+        only_counted:
+          type: array
+          items: {$ref: "#/components/schemas/HistoryGap"}
+          description: "times in which too many events came to store them all, so that `buckets` lacks some"
         from_ms:
           type: integer
           description: "the start of the range. Like all times in this object, it is in Unix milliseconds"
@@ -6189,6 +6247,7 @@ components:
       additionalProperties: false
       required: [token, owner, client, address, end, held_for_ms, renewals, ago_ms, waited_ms]
       properties:
+        words: {$ref: "#/components/schemas/Words"}
         token: {type: string}
         owner: {type: string}
         client: {type: string}
@@ -7291,6 +7350,16 @@ components:
       additionalProperties: false
       required: [outcome, text, start, duration_ms]
       properties:
+        clients:
+          type: array
+          items: {type: string}
+          description: "only in GET /timeline: the client that ran, or all that were skipped together"
+        unusual:
+          type: string
+          description: "only in GET /timeline: why the entry needs a look. Equal cases have the same text"
+        has_page:
+          type: boolean
+          description: "only in GET /timeline: true if GET /run knows the run"
         outcome:
           type: string
           enum:
@@ -7309,9 +7378,10 @@ components:
             - not_asked
             - paused
             - overlapped
+            - skipped
           description: >-
             `succeeded` and `cut_short` count as successes. `waiting`, `missed`, `not_asked` (no host started the job),
-            `paused` and `overlapped` mean that the job didn't run
+            `paused` and `overlapped` mean that the job didn't run. So does `skipped`, which only GET /timeline has
         text:
           type: string
           description: "a human-readable description of the outcome"
@@ -7501,6 +7571,7 @@ components:
       properties:
         trace: {type: string}
         span: {type: string}
+        gone: {type: boolean, description: "the server no longer has that trace"}
     Span:
       type: object
       additionalProperties: false
@@ -7526,6 +7597,7 @@ components:
       additionalProperties: false
       required: [id, key, outcome, duration_ms, ago_ms, spans]
       properties:
+        words: {$ref: "#/components/schemas/Words"}
         id: {type: string}
         key: {type: string}
         outcome: {type: string}
@@ -7545,6 +7617,9 @@ components:
       additionalProperties: false
       required: [kind]
       properties:
+        words:
+          $ref: "#/components/schemas/Words"
+          description: "only in the console's feed"
         seq: {type: string}
         ago_ms: {type: integer}
         at_ms:
@@ -7590,6 +7665,7 @@ components:
       additionalProperties: false
       required: [seq, at, user, role, address, via, action, reason, outcome, previous, hash, log]
       properties:
+        words: {$ref: "#/components/schemas/Words"}
         log:
           type: string
           description: "the node whose log has this entry; empty on a single server"

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/story"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/input"
@@ -123,6 +124,13 @@ func (a *historyRoutes) timeline(w http.ResponseWriter, r *http.Request) error {
 	if q.Before, err = pageCursor(v); err != nil {
 		return err
 	}
+	wantsRuns, err := boolParameter(v, "runs")
+	if err != nil {
+		return err
+	}
+	if wantsRuns && q.Key == "" {
+		return badRequest("runs=1 needs the parameter key")
+	}
 	q.Sharing = a.reader.holdingsOf(q.Key)
 	t := a.Memory.History.Timeline(q)
 	f := apitypes.Timeline{
@@ -162,6 +170,12 @@ func (a *historyRoutes) timeline(w http.ResponseWriter, r *http.Request) error {
 			f.Totals.Program = program
 		}
 	}
+	if wantsRuns {
+		if err := a.joinRuns(&f, q.Key, now); err != nil {
+			return err
+		}
+	}
+	story.Tell(f.Events)
 	answer.JSON(w, f)
 	return nil
 }

@@ -3,10 +3,15 @@ package api
 import (
 	"net/http"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/story"
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 // Traces gives access to the traces in memory.
@@ -80,6 +85,7 @@ type Span struct {
 type SpanLink struct {
 	Trace string `json:"trace"`
 	Span  string `json:"span"`
+	Gone  bool   `json:"gone,omitempty"` // the server no longer has that trace
 }
 
 const (
@@ -206,6 +212,8 @@ type traceForm struct {
 	Ago     int64      `json:"ago_ms"`
 	Spans   []spanForm `json:"spans"`
 	Grant   []spanForm `json:"grant_spans,omitempty"`
+
+	Words apitypes.Words `json:"words,omitzero"` // only for an acquire
 }
 
 func (a *historyRoutes) trace(w http.ResponseWriter, r *http.Request) error {
@@ -222,11 +230,38 @@ func (a *historyRoutes) trace(w http.ResponseWriter, r *http.Request) error {
 		Ago: max(0, time.Since(t.Began.Add(t.Took)).Milliseconds()),
 	}
 	for _, s := range t.Spans {
-		f.Spans = append(f.Spans, spanFormOf(&s, t.Began))
+		span := spanFormOf(&s, t.Began)
+		for i, link := range span.Links {
+			span.Links[i].Gone = a.findTrace(link.Trace, link.Span) == nil
+		}
+		f.Spans = append(f.Spans, span)
 	}
 	f.Grant = a.spansOfGrant(t.attribute(tokenAttribute))
+	if t.Outcome != "" {
+		f.Words = story.OfLive(t.acquire())
+	}
 	answer.JSON(w, f)
 	return nil
+}
+
+// acquire returns the event that a trace of an acquire has recorded.
+func (t *Trace) acquire() *events.Form {
+	length := func(attribute string) units.Millis {
+		seconds, _ := strconv.ParseFloat(t.attribute(attribute), 64) // 0 if it is missing
+		return units.Millis(1000 * seconds)
+	}
+	e := &events.Form{
+		Kind: events.Kind(t.Outcome), Client: t.attribute("ticketing.client"), Address: t.attribute("client.address"),
+		Waited: length("ticketing.waited_s"), Text: t.attribute("ticketing.rejection_reason"), Standby: t.isStandby(),
+	}
+	e.WaitLimit = length("ticketing.wait_limit_s")
+	if i := slices.IndexFunc(t.Spans, func(s Span) bool { return s.Name == "queue" }); i >= 0 && e.Waited == 0 {
+		e.Waited = units.MillisOf(t.Spans[i].Took)
+	}
+	if text := t.attribute("ticketing.wait_cause_text"); text != "" {
+		e.Cause = &events.ShownCause{Text: text}
+	}
+	return e
 }
 
 func spanFormOf(s *Span, origin time.Time) spanForm {
@@ -281,5 +316,5 @@ func (a *historyRoutes) findTrace(id, span string) (found *Trace) {
 
 var traceOutcomes = []string{
 	"granted", "timeout", "cancelled", "busy", "disconnected", "exhausted", "unknown", "redirected", "interrupted", "reclaimed",
-	"skipped", "rejected", "paused",
+	"skipped", "rejected", "paused", "waiter_dropped",
 }

@@ -14,6 +14,7 @@ func (lostLockTraces) Recent() (list []Trace) {
 	for i, name := range []string{"lost", "expire", "hold", "acquire"} {
 		span := Span{ID: name, Name: name, Began: time.Now().Add(-time.Duration(i+1) * time.Second), Took: time.Second}
 		span.Attributes = map[string]string{tokenAttribute: "7", "ticketing.standby": fmt.Sprint(name == "acquire")}
+		span.Links = []SpanLink{{Trace: "1", Span: "hold"}, {Trace: "2", Span: "hold"}}
 		list = append(list, Trace{ID: "1", Began: span.Began, Took: span.Took, Spans: []Span{span}})
 	}
 	return list
@@ -39,12 +40,15 @@ func TestTraceListSaysWhatItHasAndHowFarBackItReaches(t *testing.T) {
 	})
 }
 
-func TestTraceShowsTheOtherSpansOfItsGrant(t *testing.T) {
+func TestTraceShowsTheOtherSpansOfItsGrantAndMarksLinksThatAreGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.api.Traces = lostLockTraces{}
 		var f traceForm
 		w.get("/traces/1?span=expire", &f)
+		if links := f.Spans[0].Links; links[0].Gone || !links[1].Gone {
+			t.Errorf("got the links %v, want only the second gone", links)
+		}
 		var spans []any
 		for _, s := range f.Grant {
 			spans = append(spans, s.Name, s.Start)

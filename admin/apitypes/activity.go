@@ -26,6 +26,7 @@ type Activity struct {
 
 	Gaps        []Span `json:"gaps,omitempty"`
 	FailedTries uint64 `json:"failed_tries,omitempty"`
+	OnlyCounted []Span `json:"only_counted,omitempty"` // times in which Buckets lack events
 }
 
 // ActivityEntry is one thing that happened.

@@ -76,6 +76,7 @@ type PastGrant struct {
 	Ago      units.Millis `json:"ago_ms"`
 	Waited   units.Millis `json:"waited_ms"`
 	Cooldown units.Millis `json:"cooldown_ms,omitempty"`
+	Words    Words        `json:"words,omitzero"`
 	events.Details
 }
 

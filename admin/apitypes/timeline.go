@@ -4,6 +4,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // Timeline is the answer to GET /timeline.
@@ -28,6 +29,26 @@ type Timeline struct {
 	Journal           bool         `json:"journal,omitempty"`
 	Gaps              []Span       `json:"gaps,omitempty"`
 	TriesMissingUntil units.Millis `json:"tries_missing_until_ms,omitempty"` // Unix time
+
+	Runs []JobStart `json:"runs,omitempty"` // with runs=1, instead of Events; the oldest first
+}
+
+// JobStart is a run of a job, or a start that didn't lead to one.
+type JobStart struct {
+	jobs.Run
+	Clients []string `json:"clients,omitempty"`  // all that were skipped together, or the one that ran
+	Unusual string   `json:"unusual,omitempty"`  // why it needs a look; equal cases have the same text
+	HasPage bool     `json:"has_page,omitempty"` // GET /run knows it
+}
+
+// Words tell people what an event was. The texts are not escaped, and have no clock times.
+type Words struct {
+	Title string       `json:"title"`              // a word or two, in lower case
+	Tone  string       `json:"tone,omitempty"`     // ok, accent, warn or bad; empty for an ordinary event
+	Text  string       `json:"text"`               // one sentence, without its period
+	Notes []string     `json:"notes,omitempty"`    // what else a reader should know
+	Wait  string       `json:"wait,omitempty"`     // the part of an acquire that can follow its client's name
+	Until units.Millis `json:"until_ms,omitempty"` // Unix time at which the pause that an action asked for was to end
 }
 
 // TimelineEvent is a past event. It has the same kinds as live events.
@@ -67,6 +88,8 @@ type TimelineEvent struct {
 	Silence   units.Millis `json:"silence_ms,omitempty"` // of an expired grant: since its holder was last heard from
 	LastHeard string       `json:"last_heard,omitempty"` // the same as a sentence
 	WhyLost   string       `json:"why_lost,omitempty"`   // the reason that the holder gave for losing its lock, as a sentence
+
+	Words Words `json:"words,omitzero"`
 }
 
 // Span is a units.Span in the answers that name the unit in each field.

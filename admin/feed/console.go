@@ -8,6 +8,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/story"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -272,7 +273,8 @@ func (c *console) takeEvents() (frames []eventFrame, isOpen bool) {
 			if !ok {
 				return frames, false
 			}
-			frames = append(frames, eventFrame{"event", e.FormFor(c.user.Role >= access.Operator, time.Now())})
+			form := e.FormFor(c.user.Role >= access.Operator, time.Now())
+			frames = append(frames, eventFrame{"event", toldEvent{form, story.OfLive(&form)}})
 		default:
 			return frames, true
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
@@ -48,8 +49,13 @@ type deltaFrame struct {
 }
 
 type eventFrame struct {
-	Type  string      `json:"type"`
-	Event events.Form `json:"event"`
+	Type  string    `json:"type"`
+	Event toldEvent `json:"event"`
+}
+
+type toldEvent struct {
+	events.Form
+	Words apitypes.Words `json:"words"`
 }
 
 type droppedFrame struct {

@@ -118,7 +118,7 @@ func shareDetails(s lock.Share) *Details {
 // releaseDetails returns nil for an ordinary release. A release is unusual if the work went wrong, or if it
 // came from another program. Scripts often acquire and release with separate processes.
 func releaseDetails(e *service.ReleaseEvent) (d *Details, unusual bool) {
-	other := e.By != e.Holder && e.By != (lock.Holder{}) && !reconnected(e.Holder, e.By)
+	other := e.By != e.Holder && e.By != (lock.Holder{}) && !reconnected(e.Holder, e.By) && !lacksName(e)
 	if !other && e.Report.Ending == 0 && e.Slots == 0 {
 		return nil, false
 	}
@@ -126,9 +126,22 @@ func releaseDetails(e *service.ReleaseEvent) (d *Details, unusual bool) {
 	d.Slots = e.Slots
 	if other {
 		d.ReleasedBy = Client{e.By.Name, e.By.Addr}
-		unusual = Program(e.By.Name) != Program(e.Holder.Name) || host(e.By) != host(e.Holder)
+		unusual = IsOtherProgram(e.Holder, e.By)
 	}
 	return d, unusual || e.Report.Ending > lock.Succeeded
+}
+
+// lacksName reports whether a release came from the holder's host, and it or the acquire gave no name. Nothing then
+// suggests a second client.
+func lacksName(e *service.ReleaseEvent) bool {
+	return host(e.By) == host(e.Holder) && (e.By.Name == e.TokenName || e.Holder.Name == e.TokenName)
+}
+
+// IsOtherProgram reports whether a lock was released by another program or host than its holder's. A script acquires
+// and releases with two processes. by is zero for the holder itself.
+func IsOtherProgram(holder, by lock.Holder) bool {
+	hasOtherName := Program(by.Name) != Program(holder.Name)
+	return by != (lock.Holder{}) && (hasOtherName || host(by) != host(holder))
 }
 
 // reconnected reports whether two connections seem to be of one client. A name with a process ID is enough

@@ -1,10 +1,11 @@
 package events
 
 import (
-	"regexp"
+	"cmp"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
@@ -30,7 +31,7 @@ func (o *Operator) Complete(text string) (whole Operator) {
 	}
 	if whole.Action == "" {
 		whole.Action, whole.Outcome, whole.Reason = splitAction(text)
-		whole.Pause, whole.Token = splitPause(whole.Target)
+		whole.Pause, whole.Token = pauseOf(whole.Fields())
 	}
 	return whole
 }
@@ -58,20 +59,42 @@ func splitAction(text string) (name, outcome, reason string) {
 	return name, outcome, reason
 }
 
-var pauseTarget = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(?:for|pause)_ms (\d+)(?:, token (\d+)|, shorten \S+)?$`)
-})
-
-// splitPause returns the pause in the stored target of an action, and the fencing token of the grant that it stopped.
-// Without a pause, both are zero.
-func splitPause(target string) (pause units.Millis, token string) {
-	match := pauseTarget().FindStringSubmatch(target)
-	if match == nil {
-		return 0, ""
+// TargetOf returns the stored form of an action's parameters, such as "for_ms 60000, machine web1". It has no key.
+func TargetOf(fields map[string]string) string {
+	var list []string
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if name != "key" {
+			list = append(list, name+" "+fields[name])
+		}
 	}
-	ms, err := strconv.ParseInt(match[1], 10, 64)
+	return strings.Join(list, ", ")
+}
+
+// targetNames are the parameters that a Target can have.
+var targetNames = strings.Fields(`added admin change client confirm connection cooldowns excluded failed for_ms id
+	machine now pause_ms pending prefix raft receiver released revoked shorten to token up_to_token waiter`)
+
+// Fields returns the parameters in Target. A value can be a list, so only a name that sorts later begins the next one.
+func (o *Operator) Fields() map[string]string {
+	fields, last := map[string]string{}, ""
+	for part := range strings.SplitSeq(o.Target, ", ") {
+		name, value, hasValue := strings.Cut(part, " ")
+		isAddedToken := last == "added" && (name == "admin" || name == "client")
+		if hasValue && !isAddedToken && name > last && slices.Contains(targetNames, name) {
+			fields[name], last = value, name
+		} else if last != "" {
+			fields[last] += ", " + part
+		}
+	}
+	return fields
+}
+
+// pauseOf returns the pause in the parameters of an action, and the fencing token of the grant that it stopped.
+// Without a pause, both are zero.
+func pauseOf(fields map[string]string) (pause units.Millis, token string) {
+	ms, err := strconv.ParseInt(cmp.Or(fields["pause_ms"], fields["for_ms"]), 10, 64)
 	if err != nil {
 		return 0, ""
 	}
-	return units.Millis(ms), match[2]
+	return units.Millis(ms), fields["token"]
 }

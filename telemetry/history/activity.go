@@ -113,6 +113,7 @@ type Activity struct {
 	OmittedFailures int          // of Omitted: all but waits, rejections and the topic "other"
 
 	BucketsFrom, BucketsTo units.Micros
+	OnlyCounted            []units.MicroSpan // the rest of each minute in which the log began to omit events
 
 	Gaps  []units.MicroSpan // as in a Timeline
 	Tries uint64            // the known failed tries of the query's keys; 0 if it has topics or a text
@@ -153,6 +154,10 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 	for i := range counted {
 		if c := &counted[i]; inRange(&c.Event) && matches(c.searchable()) {
 			a.Cases[c.Topic()] += c.N
+			rest := units.MicroSpan{From: c.At, To: min(q.To, startOf(minuteOf(c.At)+1))}
+			if n := len(a.OnlyCounted); n == 0 || a.OnlyCounted[n-1].To < rest.To {
+				a.OnlyCounted = append(a.OnlyCounted, rest)
+			}
 		}
 	}
 	if len(q.Topics) > 0 {
@@ -170,6 +175,9 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 		all = withoutRepeats(all)
 	}
 	a.Events, a.More = page(all, q.Before, q.Limit)
+	if q.Group {
+		addCounted(a.Events, counted)
+	}
 	nameOutages(a.Events, s.Outages(0))
 	s.explainLosses(a.Events, q.Holders)
 	listsAll := len(q.Topics) == 0 && q.Text == "" && q.target() == ""

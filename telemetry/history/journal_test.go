@@ -248,6 +248,23 @@ func TestEqualRejectionsAreOneEntryWithTheirTopicsCount(t *testing.T) {
 	})
 }
 
+func TestASeriesOfRejectionsIncludesThoseThatWereOnlyCounted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := locks{Store: New(mib)}
+		for range 300 {
+			l.add(events.Event{Kind: events.Busy, Key: "k", Holder: client("web[1]"), Text: "key_waiters", Unusual: true})
+			time.Sleep(250 * time.Millisecond)
+		}
+		got := groupedActivity(l.Store)
+		if len(got.Events) != 1 || got.Events[0].Tries.Count != 300 || !got.Events[0].Tries.Partial {
+			t.Errorf("got %+v", got.Events)
+		}
+		if len(got.OnlyCounted) != 2 {
+			t.Errorf("got %v, want the rest of both minutes", got.OnlyCounted)
+		}
+	})
+}
+
 func TestAnErrorOnlyMarksItsHold(t *testing.T) {
 	leader, follower := New(mib), New(mib)
 	r := events.New(leader.Add)

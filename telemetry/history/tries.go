@@ -23,6 +23,8 @@ const (
 type Tries struct {
 	Count uint64       `json:"count"`
 	From  units.Millis `json:"from_ms"` // Unix time of the first; the entry has that of the last
+	// Partial means that the log has omitted some of the rejections, so Count and the times are lower bounds.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // triesEntry is what the tries of one entry have in common.

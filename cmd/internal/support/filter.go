@@ -80,6 +80,11 @@ var keys = sync.OnceValue(func() *regexp.Regexp {
 		`("(?:(?:ticketing\.)?key|pattern|line|machine|label|note)": ?|\b(?:key|line|machine)=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
 })
 
+// words match the server's sentences about an event, which can name keys and hosts anywhere.
+var words = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`"words": ?\{(?:[^"}]|"(?:[^"\\\n]|\\.)*")*\}`)
+})
+
 // Apply returns a text without secrets.
 func (f *Filter) Apply(text []byte) []byte {
 	for _, secret := range f.Secrets {
@@ -93,6 +98,7 @@ func (f *Filter) Apply(text []byte) []byte {
 	if !f.HashKeys {
 		return text
 	}
+	text = words().ReplaceAll(text, []byte(`"words":{}`))
 	return keys().ReplaceAllFunc(text, func(match []byte) []byte {
 		parts := keys().FindSubmatch(match)
 		isJSONWithoutText := parts[1][0] == '"' && parts[2][0] != '"' // such as the number of a line

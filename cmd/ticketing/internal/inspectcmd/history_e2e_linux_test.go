@@ -23,7 +23,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-var causedWait = regexp.MustCompile(`waited (\S+) because nightly`)
+var causedWait = regexp.MustCompile(`waited ([\d. mins]+) because nightly`)
 
 // history shows who held a key while a job waited for it. It still does after the leader was killed, and on
 // a leader that was restarted since.
@@ -76,6 +76,7 @@ func TestHistorySurvivesAChangeOfLeader(t *testing.T) {
 			var r clitest.Result
 			testenv.Await(t, "the history of "+n.ID, func() bool {
 				r = c.Operate(n, "history", fmt.Sprintf("report-%d", i))
+				r.Stdout = strings.Join(strings.Fields(r.Stdout), " ") // a long sentence is wrapped
 				return r.Code == exitcode.OK && strings.Contains(r.Stdout, " because nightly held the lock")
 			})
 			found := causedWait.FindStringSubmatch(r.Stdout)
@@ -83,7 +84,7 @@ func TestHistorySurvivesAChangeOfLeader(t *testing.T) {
 				t.Fatalf("history of %s: missing the wait:\n%v", n.ID, r)
 			}
 			const rounding = 500 * time.Millisecond
-			waited, err := time.ParseDuration(found[1])
+			waited, err := time.ParseDuration(strings.NewReplacer(" ", "", "min", "m").Replace(found[1]))
 			if err != nil || waited < time.Second || waited > longest[i]+rounding {
 				t.Errorf("history of %s: want a wait of 1s to %v:\n%v", n.ID, longest[i], r)
 			}

@@ -9,54 +9,40 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
-// eventNames are the console's words for kinds of events, where they differ from the API's.
-var eventNames = map[string]string{
-	"busy": "rejected", "not_current": "stale token", "pile_up": "pile-up", "interrupted": "still waiting", "reclaimed": "granted again",
-}
-
-// rejectionNames are the console's words for the reasons of rejections, where they differ from the API's.
-var rejectionNames = map[string]string{
-	"acquires": "too many acquires", "keys": "too many keys", "waiters": "too many waiters", "key_waiters": "queue full",
-	"draining": "node draining", "crowded": "few connections left", "not_proposed": "not replicated", "zone": "wrong time zone",
-	"clock": "wrong clock", "schedule": "invalid schedule", "jobs_full": "too many jobs", "in_memory": "no data directory",
-	"no_takeover": "no takeover", "level": "feature level too low",
-}
-
-func spaced(name string) string { return strings.ReplaceAll(name, "_", " ") }
-
-// eventName returns how a hold or a run has ended, or else the kind of the event.
+// eventName returns the server's title for an event. An older server has none.
 func eventName(e *apitypes.TimelineEvent) string {
-	kind := events.Kind(e.Kind)
-	hasOutcome := e.Outcome != "" && (kind == events.Released || kind == events.Watched || kind == events.NotCurrent)
-	switch {
-	case kind == events.Released && e.GaveUp && !hasOutcome:
-		return "lost"
-	case hasOutcome && e.Outcome == lock.Signalled.String():
-		return "failed"
-	case hasOutcome:
-		return spaced(e.Outcome)
-	}
-	return cmp.Or(eventNames[e.Kind], spaced(e.Kind))
+	return cmp.Or(e.Words.Title, strings.ReplaceAll(e.Kind, "_", " "))
 }
 
-// reasonText returns an event's text, which for some kinds is a name from the API.
-func reasonText(e *apitypes.TimelineEvent) string {
-	switch events.Kind(e.Kind) {
-	case events.Busy, events.Rejected:
-		return cmp.Or(rejectionNames[e.Text], spaced(e.Text))
-	case events.NotCurrent:
-		if e.Outcome != "" {
-			return "its result arrived after the lease, and replaces the loss"
-		}
-		return e.Text + " of a lock that it didn't hold"
+// details returns the last column of an event: the server's words, and the settings of its grant.
+func details(e *apitypes.TimelineEvent) string {
+	if e.Words.Text == "" {
+		return cmp.Or(e.Client, e.Address)
 	}
-	return e.Text
+	text := e.Words.Text
+	settings := view.GrantFacts(&events.Details{Slots: e.Slots, Note: e.Note})
+	if e.Cooldown > 0 {
+		settings = append(settings, "cooldown "+problems.Spoken(e.Cooldown.Duration()))
+	}
+	if len(settings) > 0 {
+		text += " (" + strings.Join(settings, ", ") + ")"
+	}
+	notes := slices.Clone(e.Words.Notes)
+	if e.Late != nil && e.Kind != string(events.NotCurrent) { // the end of its lock has the same text
+		notes = append(notes, e.Late.Text)
+	}
+	if len(notes) == 0 {
+		return text
+	}
+	return text + ". " + strings.Join(notes, " ")
 }
 
 // repeats are the events that share a row, the oldest first.
@@ -69,7 +55,7 @@ type folding func([]apitypes.TimelineEvent) []repeats
 func foldNeighbors(list []apitypes.TimelineEvent) (rows []repeats) {
 	var previous []string
 	for _, e := range slices.Backward(list) {
-		cells := []string{eventName(&e), e.Key, cmp.Or(e.Client, e.Address), details(&e)}
+		cells := []string{eventName(&e), e.Key, details(&e)}
 		if !slices.Equal(cells, previous) {
 			rows = append(rows, nil)
 		}
@@ -113,17 +99,14 @@ func (r repeats) cells(at func(ago units.Millis) string) []string {
 		return cmp.Or(cmp.Compare(a.Waited, b.Waited), cmp.Compare(a.HeldFor, b.HeldFor))
 	})
 	first, last := r[0], r[len(r)-1]
-	client, text := cmp.Or(first.Client, first.Address), details(longest)
-	if slices.ContainsFunc(r, func(e *apitypes.TimelineEvent) bool { return e.Client != first.Client }) {
-		client = clientOf(first)
-	}
+	text := details(longest)
 	if slices.ContainsFunc(r, func(e *apitypes.TimelineEvent) bool { return details(e) != text }) {
 		text = "the longest: " + text
 	}
 	if len(r) > 1 {
 		text = strings.TrimSuffix(fmt.Sprintf("%d times since %s; %s", len(r), at(first.Ago), text), "; ")
 	}
-	return []string{at(last.Ago), eventName(first), cmp.Or(first.Key, "-"), cmp.Or(client, "-"), text}
+	return []string{at(last.Ago), eventName(first), cmp.Or(first.Key, "-"), text}
 }
 
 // An eventTable prints events, which have the newest first. at formats a time in ms before now.
@@ -152,7 +135,7 @@ func foldedTable(fold folding) eventTable {
 // printTimeline prints the table. A key that all rows share stands above it.
 func printTimeline(b *strings.Builder, list []repeats, at func(ago units.Millis) string) {
 	const keyColumn = 2
-	rows := [][]string{{"TIME", "EVENT", "KEY", "CLIENT", "DETAILS"}}
+	rows := [][]string{{"TIME", "EVENT", "KEY", "WHAT HAPPENED"}}
 	for _, r := range list {
 		rows = append(rows, r.cells(at))
 	}

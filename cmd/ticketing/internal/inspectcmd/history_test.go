@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/story"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/base/units"
@@ -37,6 +38,7 @@ func TestHistoryText(t *testing.T) {
 		},
 		Minutes: []apitypes.Minute{{Released: 2, Expired: 1, MaxWait: 125_000}, {Released: 4, Succeeded: 3, Failed: 1, Timeout: 2, Busy: 1}},
 	}
+	story.Tell(all.Events)
 	all.Totals = apitypes.TotalsOf(all.Minutes, long, long)
 	some := all
 	some.CompleteSince, some.Next, some.Totals = 600_000, "x", nil
@@ -74,6 +76,7 @@ func TestHistoryLeadsFromAPileUpToItsWaiters(t *testing.T) {
 		pileUp := apitypes.TimelineEvent{Kind: "pile_up", At: at, Key: "k", Text: sentence, PileUp: &apitypes.PileUp{Waiters: 300, Listed: 250, From: at - 22_000}}
 		wait := apitypes.TimelineEvent{Kind: "granted", At: at, Key: "k", Waited: 9000, Cause: (&events.Cause{Kind: events.CauseHolder, Client: "reindex"}).Shown()}
 		answer := func(omitted int, list ...apitypes.TimelineEvent) apitypes.Timeline {
+			story.Tell(list)
 			return apitypes.Timeline{Now: now, Events: list, Omitted: omitted}
 		}
 		n.Answers["/timeline?since=15m"], n.Answers["/timeline?key=k&since=15m"] = answer(0), answer(0)
@@ -83,12 +86,12 @@ func TestHistoryLeadsFromAPileUpToItsWaiters(t *testing.T) {
 
 		r := f.Run("history", "--node", "a.example:5226")
 		_, command, found := strings.Cut(r.Stdout, "largest pile-up:\n  ticketing ")
-		if !found || !strings.Contains(r.Stdout, sentence+"; 50 of them only counted") {
+		if !found || !strings.Contains(r.Stdout, sentence) || !strings.Contains(r.Stdout, "lacks 50") {
 			t.Fatalf("got %v", r)
 		}
 		args := append(strings.Fields(command), "--node", "a.example:5226")
 		r = f.Run(args...)
-		for _, want := range []string{sentence, "waited 9s because reindex held the lock", "not listed: at least 50."} {
+		for _, want := range []string{sentence, "waited 9 s because reindex held the lock", "not listed: at least 50."} {
 			if !strings.Contains(r.Stdout, want) {
 				t.Errorf("missing %q: %v", want, r)
 			}
@@ -107,8 +110,9 @@ func TestOutcomesAsText(t *testing.T) {
 		{Outcome: "succeeded"}, {Outcome: "failed", ExitCode: 3}, {Outcome: "signalled", Signal: 9}, {Outcome: "cut_short"},
 		{ReleasedBy: events.Client{Client: "web", Address: "10.0.0.2:1"}}, {Slots: 5, Note: "two\nlines"},
 	} {
-		week.Events = append(week.Events, apitypes.TimelineEvent{Ago: units.Millis(i) * 86400e3, Kind: "released", Key: "report", HeldFor: 2000, Details: d})
+		week.Events = append(week.Events, apitypes.TimelineEvent{Ago: units.Millis(i) * 86400e3, Kind: "released", Key: "report", Client: "cron", HeldFor: 2000, Details: d})
 	}
+	story.Tell(week.Events)
 	clitest.Golden(t, "history-details", timelineText(&week, time.Date(2030, 5, 9, 2, 0, 0, 0, time.UTC)))
 }
 
@@ -117,7 +121,7 @@ func TestHistoryShowsGapsTriesAndOverlaps(t *testing.T) {
 	now := time.Date(2030, 5, 9, 12, 0, 0, 0, time.UTC)
 	ms := units.UnixMillis(now)
 	late := &history.Late{Request: "release", By: 10_000, At: ms - 20_000, Overlap: &history.Overlap{Client: "checkout"}, Text: "Its release arrived late."}
-	got := timelineText(&apitypes.Timeline{
+	all := apitypes.Timeline{
 		Now: ms, From: 900_000, CompleteSince: 900_000, Journal: true, Gaps: []apitypes.Span{{From: ms - 62_500, To: ms - 60_500}},
 		Totals: &apitypes.Totals{Since: 900_000, FailedTries: 9473},
 		Events: []apitypes.TimelineEvent{
@@ -125,10 +129,12 @@ func TestHistoryShowsGapsTriesAndOverlaps(t *testing.T) {
 			{Kind: "released", Key: "k", Details: events.Details{Errored: true, Source: "orders.py:42"}},
 			{Kind: "expired", Ago: 30_000, At: ms - 30_000, Key: "k", Client: "api", Late: late},
 		},
-	}, now)
+	}
+	story.Tell(all.Events)
+	got := strings.Join(strings.Fields(timelineText(&all, now)), " ")
 	for _, want := range []string{
-		"incomplete from 11:58:57 to 11:59:00.", "9473 failed tries in 48s", "9473 failed tries, 0 timed out", "ended with an error",
-		"release came 10s late, may have overlapped with checkout", "At 11:59:30, api lost k. Its release arrived late.",
+		"incomplete from 11:58:57 to 11:59:00.", "9473 times in 48 s", "9473 failed tries, 0 timed out", "ended with an error",
+		"possible overlap", "At 11:59:30, api lost k. Its release arrived late.",
 	} {
 		if !strings.Contains(got, want) || strings.Contains(got, "orders.py") {
 			t.Errorf("want %q, and no source:\n%s", want, got)
@@ -150,24 +156,9 @@ func TestHistoryFoldsRepeatsInTheConsolesWords(t *testing.T) {
 	all.Events[len(all.Events)-1].ExitCode = 137
 	longKey := strings.Repeat("long/", 25)
 	all.Events = append(all.Events, apitypes.TimelineEvent{Ago: 200_000, Kind: "not_current", Key: longKey, Address: "10.0.0.1:99", Text: "release"})
+	story.Tell(all.Events)
 	now := time.Date(2030, 5, 9, 12, 0, 0, 0, time.UTC)
 	clitest.Golden(t, "history-repeats", historyText(&all, now, foldedTable(foldByKey))+"---\n"+timelineText(&all, now))
-}
-
-func TestHistoryTellsExpiredLocksFromLostOnes(t *testing.T) {
-	inTime := &history.Late{Request: "release", By: 2000, InTime: true}
-	for want, e := range map[string]apitypes.TimelineEvent{
-		"expired: last heard from 57s before the expiry":    {Kind: "expired", Silence: 57_000, LastHeard: "…", Details: events.Details{Outcome: "lost"}},
-		"expired: release came 2s late, nothing overlapped": {Kind: "expired", Late: inTime},
-		"lost: the holder reached its maximum hold time": {
-			Kind: "released", Details: events.Details{GaveUp: true}, WhyLost: "The holder reached its maximum hold time.",
-		},
-		"lost: its holder gave the lock up": {Kind: "released", Details: events.Details{GaveUp: true}, Late: new(history.Late)},
-	} {
-		if got := eventName(&e) + ": " + details(&e); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
 }
 
 func TestManyGapsAreSummedUp(t *testing.T) {
@@ -194,7 +185,10 @@ func TestSupportHidesTheKeysOfAPastDeadlockAndOverlap(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 		deadlock := apitypes.TimelineEvent{Kind: "deadlock", Key: "payroll", Text: `web holds "payroll" and waits for "ledger"`}
 		lost := apitypes.TimelineEvent{Kind: "expired", Key: "payroll", Details: events.Details{Source: "ledger.py:7"}, Late: new(history.Late)}
-		setLastDay(f.Node("a"), deadlock, lost)
+		lost.Words = apitypes.Words{Title: "expired", Text: "a sentence that names payroll"}
+		n := f.Node("a")
+		setLastDay(n, deadlock, lost)
+		n.Answers["/audit?limit=200"] = map[string]any{"words": apitypes.Words{Notes: []string{`"} Host: ledger.`}}}
 		r := f.Run("support", "--node", "a.example:5226", "--hash-keys", "--output", "-")
 		zip, err := gzip.NewReader(strings.NewReader(r.Stdout))
 		if err != nil {
@@ -221,20 +215,6 @@ func TestSupportHidesASecretThatHistoryWouldWrap(t *testing.T) {
 			t.Error("the archive lacks the action, or has its secret")
 		}
 	})
-}
-
-func TestHistoryNamesTheOperatorAndThePause(t *testing.T) {
-	for target, want := range map[string]string{
-		"token 5":                  "by alice, stop, done: stuck",
-		"pause_ms 0, token 5":      "by alice, stop, done: stuck",
-		"pause_ms 120000, token 5": "by alice, with a pause of 2m, stop, done: stuck",
-		"for_ms 120000":            "by alice, with a pause of 2m, stop, done: stuck",
-	} {
-		e := apitypes.TimelineEvent{Kind: "action", Text: "stop, done: stuck", Operator: &events.Operator{User: "alice", Target: target}}
-		if got := details(&e); got != want {
-			t.Errorf("%s: got %q, want %q", target, got, want)
-		}
-	}
 }
 
 func TestANewServerSaysSinceWhenItRecords(t *testing.T) {

@@ -11,11 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
-	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/base/duration"
 	"github.com/ticketing-io/ticketing/internal/base/units"
-	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 // datedSpan is the range above which times have their dates.
@@ -155,39 +151,6 @@ func printLateHolders(b *strings.Builder, list []apitypes.TimelineEvent, at func
 	}
 }
 
-// lateFacts is the short form of what printLateHolders says.
-func lateFacts(e *apitypes.TimelineEvent) (list []string) {
-	if e.Late == nil || events.Kind(e.Kind) == events.NotCurrent {
-		return nil
-	}
-	if events.Kind(e.Kind) != events.Released {
-		list = append(list, e.Late.Request+" came "+view.Measured(e.Late.By)+" late")
-	}
-	if e.Late.GaveUp && e.WhyLost == "" {
-		list = append(list, "its holder had given it up")
-	}
-	if e.Late.InTime {
-		list = append(list, "nothing overlapped")
-	}
-	if o := e.Late.Overlap; o != nil {
-		list = append(list, "may have overlapped with "+cmp.Or(o.Client, o.Address))
-	}
-	return list
-}
-
-// asClause turns one of the server's sentences, which must not be empty, into a part of a list.
-func asClause(sentence string) string {
-	return strings.TrimSuffix(strings.ToLower(sentence[:1])+sentence[1:], ".")
-}
-
-// triesText counts failed tries.
-func triesText(n uint64) string {
-	if n == 1 {
-		return "1 failed try"
-	}
-	return fmt.Sprintf("%d failed tries", n)
-}
-
 // waitersHint names the command that lists the waiters of the largest pile-up, or returns "".
 func waitersHint(list []apitypes.TimelineEvent, now time.Time) string {
 	var largest *apitypes.TimelineEvent
@@ -207,35 +170,6 @@ func waitersHint(list []apitypes.TimelineEvent, now time.Time) string {
 	}
 	command := fmt.Sprintf("history --since %s --until %s", from.Format(layout), to.Format(layout))
 	return "\nTo see the waiters of the largest pile-up:\n  " + view.CommandFor(command, largest.Key) + "\n"
-}
-
-// pileUpText returns the server's sentence about a pile-up, and its other counts.
-func pileUpText(e *apitypes.TimelineEvent) string {
-	p, text := e.PileUp, e.Text
-	if p.Timeouts > 0 {
-		text += fmt.Sprintf("; %d timed out", p.Timeouts)
-	}
-	if p.Listed < p.Waiters {
-		text += fmt.Sprintf("; %d of them only counted", p.Waiters-p.Listed)
-	}
-	return text
-}
-
-// waitText says how long an acquire waited, and why.
-func waitText(e *apitypes.TimelineEvent) string {
-	text := "waited " + view.Measured(e.Waited)
-	name := func(h *apitypes.Holder) string { return cmp.Or(h.Client, h.Address, "token "+h.Token) }
-	switch {
-	case e.Standby:
-		return text + " as a standby"
-	case e.Cause != nil:
-		return text + " because " + e.Cause.Text
-	case e.Holder != nil: // a stored wait without a cause
-		return text + " (holder at that time: " + name(e.Holder) + ")"
-	case e.CooldownAfter != nil:
-		return text + " (cooldown at that time, after " + name(e.CooldownAfter) + ")"
-	}
-	return text
 }
 
 // totalsText returns the counts of a timeline, as the rest of a line that says what they cover.
@@ -269,8 +203,10 @@ func totalsText(t *apitypes.Timeline) string {
 		}
 	}
 	text += fmt.Sprintf("%d expired), ", sum.Expired)
-	if sum.FailedTries > 0 {
-		text += triesText(sum.FailedTries) + ", "
+	if sum.FailedTries == 1 {
+		text += "1 failed try, "
+	} else if sum.FailedTries > 1 {
+		text += fmt.Sprintf("%d failed tries, ", sum.FailedTries)
 	}
 	text += fmt.Sprintf("%d timed out, %d rejected", sum.Timeout, sum.Rejected)
 	if sum.Rejected > 0 {
@@ -286,89 +222,4 @@ func totalsText(t *apitypes.Timeline) string {
 		text += ".\nThe longest wait took " + view.Measured(longest)
 	}
 	return text
-}
-
-// details returns the last column of an event: outcome, waiting time, time held and text.
-func details(e *apitypes.TimelineEvent) string {
-	if e.PileUp != nil {
-		return pileUpText(e)
-	}
-	if e.Tries != nil && e.At > e.Tries.From {
-		return triesText(e.Tries.Count) + " in " + view.Measured(e.At-e.Tries.From)
-	}
-	if e.Tries != nil {
-		return triesText(e.Tries.Count)
-	}
-	list := grantFacts(e)
-	switch {
-	case e.WhyLost != "":
-		list = append(list, asClause(e.WhyLost))
-	case e.GaveUp:
-		list = append(list, "its holder gave the lock up")
-	}
-	if e.WaitLimit > 0 {
-		list = append(list, "wait limit "+view.Measured(e.WaitLimit))
-	}
-	if e.Errored {
-		list = append(list, "ended with an error")
-	}
-	if e.Waited > 0 {
-		list = append(list, waitText(e))
-	}
-	switch kind := events.Kind(e.Kind); {
-	case e.HeldFor == 0:
-	case e.Ongoing:
-		list = append(list, "has lasted "+view.Measured(e.HeldFor)+" so far")
-	case kind == events.Watched:
-		list = append(list, "ran for "+view.Measured(e.HeldFor)+" without a lock")
-	case kind.OfNode():
-		list = append(list, "was down for "+view.Measured(e.HeldFor))
-	case kind.OfDeadlock() || kind == events.Outage:
-		list = append(list, "lasted "+view.Measured(e.HeldFor))
-	default:
-		list = append(list, "held for "+view.Measured(e.HeldFor))
-	}
-	if service.IsReservation(e.Lease.Duration()) {
-		list = append(list, "its reservation ended without a release")
-	} else if e.LastHeard != "" {
-		list = append(list, "last heard from "+view.Measured(e.Silence)+" before the expiry")
-	}
-	if o := e.Outage; o != nil && e.Key != "" {
-		list = append(list, "possibly because of an outage of "+view.Measured(o.To-o.From))
-	}
-	list = append(list, lateFacts(e)...)
-	if o := e.Outage; o != nil && o.OutageVictims != nil {
-		list = append(list, fmt.Sprintf("victims: %d", o.VictimCount))
-	}
-	if e.Cooldown > 0 {
-		list = append(list, "cooling down for "+view.Measured(e.Cooldown))
-	}
-	if e.Operator != nil {
-		list = append(list, operatorFacts(e.Operator.Complete(e.Text))...)
-	}
-	if e.Text != "" {
-		list = append(list, reasonText(e))
-	}
-	return strings.Join(list, ", ")
-}
-
-// grantFacts leaves out what the event's name already says.
-func grantFacts(e *apitypes.TimelineEvent) []string {
-	list := slices.DeleteFunc(view.GrantFacts(&e.Details), func(fact string) bool { return fact == spaced(e.Outcome) })
-	switch {
-	case e.ExitCode != 0:
-		list[0] = fmt.Sprint("exit code ", e.ExitCode)
-	case e.Signal == 0 && e.Outcome == lock.CutShort.String():
-		list[0] = "its child processes had to be stopped"
-	}
-	return list
-}
-
-// operatorFacts says who carried out an action, and how long its pause is. The texts are not escaped.
-func operatorFacts(o events.Operator) []string {
-	list := []string{"by " + cmp.Or(o.User, "an admin")}
-	if o.Pause > 0 {
-		list = append(list, "with a pause of "+duration.Flag(o.Pause.Duration()))
-	}
-	return list
 }

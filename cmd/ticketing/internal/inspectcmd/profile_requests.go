@@ -182,7 +182,7 @@ func printBlockers(b *strings.Builder, blockers []requests.Blocker) {
 	for _, blocker := range blockers {
 		name := cmp.Or(blocker.Holder, "(other or unknown holders)")
 		if blocker.Cause != "holder" {
-			name = "(" + spaced(blocker.Cause) + ")"
+			name = "(" + strings.ReplaceAll(blocker.Cause, "_", " ") + ")"
 		}
 		rows = append(rows, []string{name, fmt.Sprint(blocker.FailedTries), fmt.Sprint(blocker.Timeouts), cmp.Or(blocker.Key, "-")})
 	}

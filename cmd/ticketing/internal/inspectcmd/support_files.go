@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/story"
 	"github.com/ticketing-io/ticketing/cmd/internal/support"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
@@ -265,6 +266,7 @@ func (s *supportSource) events(ctx context.Context, to io.Writer) error {
 			t.Events[i].Text = ""
 		}
 	}
+	story.Tell(t.Events) // the server's sentences have what was just removed
 	_, err = io.WriteString(to, historyText(&t, time.Now().UTC(), archiveTable))
 	return err
 }
