@@ -38,11 +38,9 @@ func TestTimingANameAndATimeLeadToTheEvidence(t *testing.T) {
 	w.awaitText("too many holds to draw")
 	w.await("[...document.querySelectorAll('.timeline footer a')].every((link) => link.hash.includes('from='))")
 
-	t.Log("a count filters the list, and a finding shades its time")
+	t.Log("a count filters the list")
 	w.button("1 timeout")
 	w.await("document.querySelectorAll('.entries tbody tr').length === 1")
-	w.clickMoving(".key-findings .warn")
-	w.await("document.querySelector('.lanes .incident-mark')")
 
 	t.Log("a link to a trace that is gone shows the hold")
 	w.expects("/traces/" + failedTrace)

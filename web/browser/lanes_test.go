@@ -99,9 +99,9 @@ func TestLanesOfAKey(t *testing.T) {
 	w.do(evaluate("history.back()"))
 	w.await(inLane(leader, "path.renewal"))
 	w.do(chromedp.Focus(".lanes", chromedp.ByQuery), chromedp.KeyEvent(kb.ArrowLeft))
-	w.await(readout + ".startsWith('" + dead + " held the lock for') && " + readout + ".includes('Its lease expired.')")
+	w.await(readout + ".startsWith('The lock of " + dead + " expired after')")
 	w.do(chromedp.KeyEvent(kb.ArrowDown))
-	w.await(readout + ".includes('An admin released it by force. It had waited') && " + readout + ".includes('because " + dead + "')")
+	w.await(readout + ".match(/^An admin released the lock .* by force.*It had waited/) && " + readout + ".includes('because " + dead + "')")
 	w.press("z")
 	w.await("location.hash.includes('from=') && " + inLane(stuck, "path.forced"))
 	w.await("document.activeElement.matches('.lanes') && " + inLane(stuck, ".chosen")) // a zoom keeps the focus and the selection

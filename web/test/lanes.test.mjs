@@ -13,7 +13,6 @@ import {
 } from '../static/js/lanes/layout.js';
 import { mostTurns, Recording } from '../static/js/lanes/recording.js';
 import { frozen, scenesOf, stateLife } from '../static/js/lanes/scene.js';
-import { troublesOf } from '../static/js/lanes/troubles.js';
 
 const event = (kind, at_ms, fields = {}) => pastEvent({ kind, at_ms, key: 'k', client: 'web[1]', ...fields });
 const holder = (token, held_for_ms, fields = {}) => ({
@@ -347,40 +346,4 @@ test('an incident is the wait or the hold of its event, and a pile-up is only it
 
 test('a label gives way only to an earlier one that is shown', () => {
   assert.deepEqual(labelsThatFit([300, 240, 180], 100), [true, false, true]);
-});
-
-test('an expiry after the range gets no tile', () => {
-  const end = { kind: 'expired', at_ms: 5000, held_for_ms: 4000, waited_ms: 0 };
-  const turns = [{ acquire: { kind: 'granted' }, end }];
-  assert.equal(troublesOf(turns, 5000)[0].title, 'Lease expired');
-  assert.deepEqual(troublesOf(turns, 4999), []);
-});
-
-const tilesOf = (turn) => troublesOf([turn], 5000).map(({ title }) => title);
-
-test('a script that releases with a second process is not another client', () => {
-  const releasedBy = (client, address) => {
-    const end = event('released', 2000, { address: '10.0.0.1:1', released_by: { client, address } });
-    return tilesOf({ acquire: event('granted', 1000), end });
-  };
-  assert.deepEqual(releasedBy('web[2]', '10.0.0.1:2'), []);
-  assert.deepEqual(releasedBy('ops[2]', '10.0.0.1:2'), ['Released by another client']);
-  assert.deepEqual(releasedBy('web[2]', '10.0.0.2:2'), ['Released by another client']);
-});
-
-test('a standby that left is told apart from a cancelled request', () => {
-  assert.deepEqual(tilesOf({ acquire: event('disconnected', 1000, { standby: true }) }), ['Standby left the queue']);
-  assert.deepEqual(tilesOf({ acquire: event('cancelled', 1000) }), ['Cancelled']);
-  assert.deepEqual(tilesOf({ acquire: event('cancelled', 5001) }), [], 'after the range');
-});
-
-test('a try that finds the lock taken is not a timeout', () => {
-  const titlesOf = (fields) => {
-    const recording = opened(1000);
-    recording.addLive(event('timeout', 5000, fields));
-    return troublesOf(recording.all(), Infinity).map(({ title }) => title);
-  };
-  assert.deepEqual(titlesOf({ waited_ms: 0 }), []);
-  assert.deepEqual(titlesOf({ waited_ms: 20, wait_limit_ms: 20 }), ['Timeouts']);
-  assert.deepEqual(titlesOf({ waited_ms: 3000 }), ['Timeouts']);
 });

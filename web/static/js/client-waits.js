@@ -1,7 +1,7 @@
 // The waiting that a client has caused, apart from its own.
 import { html } from './ui.js';
 import { hostOf, programOf } from './format.js';
-import { longWait } from './history/words.js';
+import { longWait } from './history/entry.js';
 import { usePaged } from './parts/paged.js';
 import { rangeParams } from './parts/range.js';
 import { TimelineChart } from './timeline.js';

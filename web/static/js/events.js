@@ -1,38 +1,25 @@
 // The kinds of events, and how many of them a page keeps. No side effects.
 
-/** @type {Record<string, string>} */
-export const kinds = {
-  granted: 'ok',
-  released: '',
-  renewed: '',
-  expired: 'warn',
-  forced: 'bad',
-  timeout: 'warn',
-  busy: 'bad',
-  unknown: 'bad',
-  exhausted: 'bad',
-  cancelled: '',
-  disconnected: '',
-  redirected: 'warn',
-  not_current: 'warn',
-  limit: 'bad',
-  leader: 'accent',
-  action: 'bad',
-  dropped: 'warn',
-  reclaimed: '',
-  interrupted: '',
-  cooldown_ended: 'accent',
-  watched: '',
-  skipped: '',
-  paused: '',
-  rejected: 'bad',
-  started: 'accent',
-  node_down: 'bad',
-  node_up: 'ok',
-  node_removed: '',
-  deadlock: 'bad',
-  deadlock_ended: 'ok',
-};
+/** The kinds by which live events can be filtered. */
+export const kinds = [
+  ...['granted', 'released', 'renewed', 'expired', 'forced', 'timeout', 'busy', 'rejected', 'unknown', 'exhausted'],
+  ...['cancelled', 'disconnected', 'waiter_dropped', 'redirected', 'not_current', 'reclaimed', 'interrupted'],
+  ...['cooldown_ended', 'watched', 'skipped', 'paused', 'action', 'limit', 'leader', 'started'],
+  ...['node_down', 'node_up', 'node_removed', 'deadlock', 'deadlock_ended'],
+];
+
+/** Plain words for the API's terms. Here, "interrupted" is the word for a stopped run. @type {Record<string, string>} */
+const kindNames = { interrupted: 'still waiting', reclaimed: 'granted again', exhausted: 'out of fencing tokens' };
+
+/** @param {string} kind */
+export function kindName(kind) {
+  return kindNames[kind] ?? kind.replace('_', ' ');
+}
+
+/** Returns the server's words for an event. An older leader has none. @param {{kind: string, words?: Api.Words}} event */
+export function wordsOf({ kind, words }) {
+  return words ?? { title: kindName(kind), text: '' };
+}
 
 /** The number of events to keep of each kind, so that frequent ones don't displace rare ones. */
 export const keptPerKind = 500;

@@ -16,7 +16,7 @@ export function Output({ of: { key, run, has_output: hasOutput } }) {
   if (!hasOutput) {
     if (!reportedFailures.includes(run.outcome)) return null;
     return html`<p class="muted no-output">
-      No output was saved for this run. To save the last 4 KiB of a failed run, use <code>ticketing run --keep-output</code>.
+      There is no saved output. The run printed nothing, or it was started without <code>--keep-output</code>.
     </p>`;
   }
   if (!hasRole('operator') && !managesKey(key)) {

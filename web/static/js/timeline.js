@@ -1,7 +1,7 @@
 // The timeline of a key or client: holders, waits and their causes.
 import { useEffect } from '../vendor/hooks.mjs';
 import { html, Badge, Empty, Name, Result, Who } from './ui.js';
-import { duration, keyText, times } from './format.js';
+import { duration, keyText, times, triesText } from './format.js';
 import { modeOf } from './outcome.js';
 import { isEnd, rowsOf } from './past.js';
 import { changeParams, currentPage, href } from './state.js';
@@ -9,21 +9,12 @@ import { PatternLink } from './contention/pattern-link.js';
 import { useFirst } from './contention/text.js';
 import { WaitChart } from './history/chart.js';
 import { rememberClicked } from './history/chosen.js';
-import { entryOf } from './history/entry.js';
+import { entryOf, longWait } from './history/entry.js';
 import { Gap, Gaps, ListEnd, Omitted } from './history/gaps.js';
-import { Heading, keyLink, KeyThen, Lateness, openLink, openRow, WaitsStart } from './history/list.js';
+import { Heading, keyLink, KeyThen, Notes, openLink, openRow, Story, WaitsStart } from './history/list.js';
 import { Totals } from './history/totals.js';
-import {
-  describe,
-  limitText,
-  longWait,
-  repeatsText,
-  triesText,
-  waitText,
-  wasReleasedByOther,
-} from './history/words.js';
-import { useHolds } from './holds/card.js';
-import { errorsIn } from './holds/unusual.js';
+import { errorsIn, useHolds } from './holds/card.js';
+import { Sentence } from './parts/controls.js';
 import { answered } from './parts/data.js';
 import { usePaged } from './parts/paged.js';
 import { chosenRange, presetFor, rangeParams } from './parts/range.js';
@@ -198,42 +189,24 @@ function timeCell({ first, last, at }) {
     <a href=${linkTo(event)} data-entry=${event.id} onClick=${() => rememberClicked(event)}><${Time} at=${at} /></a>`;
 }
 
-/** Describes an admin's action in the same words as History. @param {Api.PastEvent} event */
-function actionText(event) {
-  const [sentence, detail] = describe(entryOf(event));
-  return html`${sentence}${detail && html`<div class="muted detail">${detail}</div>`}`;
-}
-
 /** @param {Row} row @param {boolean} ofClient */
 function subjectCell({ first, last, overlapped }, ofClient) {
-  if (first.pile_up || !first.key) return html`<b>${keyText(first.text)}</b>`;
+  const hasNoClient = first.pile_up || !first.key || first.kind === 'action' || first.kind === 'cooldown_ended';
+  if (hasNoClient) return html`<${Story} of=${entryOf(first)} />`;
 
-  const isOperator = first.kind === 'action' || first.kind === 'cooldown_ended';
-  const actor = isOperator ? actionText(first) : html`<${Who} of=${first} brief />`;
-  const { released_by: releaser } = last;
   const lateHolder = overlapped && keyText(overlapped.client || overlapped.address);
   const note = first.note ?? last.note;
   const piledFor = first.pile_up_wait_ms && `${duration(first.pile_up_wait_ms)} `;
+  const wait = first.words?.wait;
   const tone = first.waited_ms >= longWait && !first.standby ? '' : 'muted';
-  return html`${ofClient ? html`<${KeyThen} of=${last} />` : actor}
-    ${first.waited_ms > 0 && html`<div class="waited detail ${tone}">waited ${waitText(first)}</div>`}
-    ${first.tries && html`<div class="muted detail">found the lock unavailable${repeatsText(first)}</div>`}
+  return html`${ofClient ? html`<${KeyThen} of=${last} />` : html`<${Who} of=${first} brief />`}
+    ${wait && html`<div class="waited detail ${tone}"><${Sentence} text=${wait} /></div>`}
     ${last.source && html`<div class="muted detail">acquired in <code>${keyText(last.source)}</code></div>`}
     ${last.renewals > 0 && html`<div class="muted detail">renewed ${times(last.renewals)}</div>`}
-    ${first.wait_limit_ms && html`<div class="muted detail">${limitText(first)}</div>`}
-    ${last.why_lost && html`<div class="muted detail">${keyText(last.why_lost)}</div>`}
-    ${!last.late && last.last_heard && html`<div class="muted detail">${keyText(last.last_heard)}</div>`}
-    <${Lateness} of=${last.late} />
+    <${Notes} of=${last} />
     ${lateHolder && html`<div class="detail overlapped">may have overlapped with ${lateHolder}</div>`}
     ${first.pile_up_id && html`<div class="piled detail">waited ${piledFor}in a queue</div>`}
-    ${note && html`<div class="muted detail"><${Name} of=${note} /></div>`}
-    ${
-      releaser &&
-      html`<div class="releaser detail">
-        <span class=${wasReleasedByOther(last) ? 'late' : 'muted'}>released by</span>${' '}
-        <${Who} of=${releaser} brief=${releaser.client !== last.client} />
-      </div>`
-    }`;
+    ${note && html`<div class="muted detail"><${Name} of=${note} /></div>`}`;
 }
 
 /** @param {Row} row */

@@ -1,6 +1,6 @@
 // The attributes of a trace that people ask about, in words. No side effects.
 import { count, duration, keyText, times } from './format.js';
-import { modeOf, resultOf } from './outcome.js';
+import { modeOf } from './outcome.js';
 
 /** A wait limit of a year is how clients wait without a limit, in ms. */
 const unlimitedWait = 365 * 24 * 3600000;
@@ -42,7 +42,7 @@ const formats = [
   ['Held for', 'ticketing.held_s', length],
   ['Too late by', 'ticketing.late_s', length],
   ['Renewed', 'ticketing.renewals', (n) => times(Number(n))],
-  ['Result of the work', 'ticketing.work.outcome', (outcome) => resultOf({ kind: 'released', outcome }).name],
+  ['Result of the work', 'ticketing.work.outcome', (outcome) => outcome.replace('_', ' ')],
   ['Exit code', 'ticketing.work.exit_code', String],
   ['Signal', 'ticketing.work.signal', String],
   ['Node', 'ticketing.node', keyText],

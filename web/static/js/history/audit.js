@@ -71,7 +71,7 @@ function isAbout(line, entry) {
 function loggedEntry(line) {
   const { key = '', ...others } = line.target ?? {};
   const at = Date.parse(line.at);
-  const event = pastEvent({ id: `audit-${at}-${line.seq}`, kind: 'action', key, at_ms: at });
+  const event = pastEvent({ id: `audit-${at}-${line.seq}`, kind: 'action', key, at_ms: at, words: line.words });
   const action = {
     name: line.action,
     outcome: line.outcome,
@@ -80,8 +80,6 @@ function loggedEntry(line) {
     target: Object.entries(others)
       .map((part) => part.join(' '))
       .join(', '),
-    pause_ms: Number(others.pause_ms ?? others.for_ms ?? 0),
-    token: others.token,
   };
   return { ...entryOf(event), topic: 'action', action, audit: line };
 }

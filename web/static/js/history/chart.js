@@ -1,13 +1,12 @@
 // The charts of a time range: History's entries, and the waits of a timeline.
 import { html } from '../ui.js';
-import { axisLabels, duration } from '../format.js';
+import { axisLabels, duration, keyText } from '../format.js';
 import { ticks } from '../past.js';
 import { across } from '../parts/marks.js';
 import { scales } from '../parts/scale.js';
 import { Scrub } from '../parts/scrub.js';
 import { ValueAxis } from '../parts/value-axis.js';
-import { entryOf, startOf } from './entry.js';
-import { describe, topics } from './words.js';
+import { startOf, topics } from './entry.js';
 
 /** The colours of a bar, from its bottom. */
 const tones = ['bad', 'accent', 'warn'];
@@ -22,6 +21,7 @@ const mostTicks = 5;
  * @property {number} to
  * @property {number} known the chart has no data before this time
  * @property {number} [until] nor after this one
+ * @property {Api.HistoryGap[]} [gaps] further times that lack data
  * @property {Api.Outage[]} outages
  * @property {number} at a time to mark, or 0
  * @property {import('../parts/marks.js').Rollout[]} [rollouts]
@@ -29,11 +29,10 @@ const mostTicks = 5;
 
 /** @param {{of: Ground, label: string, legend: string, scale?: import('../parts/scale.js').Scale, children: Content}} props */
 function Frame({ of: ground, label, legend, scale, children }) {
-  const { from, to, known, until = to, outages, at, rollouts } = ground;
-  const unknown = [
-    [from, known],
-    [until, to],
-  ].filter(([start, end]) => end - start > (to - from) / 500);
+  const { from, to, known, until = to, gaps = [], outages, at, rollouts } = ground;
+  const unknown = [[from, known], [until, to], ...gaps.map((gap) => [gap.from_ms, Math.min(to, gap.to_ms)])].filter(
+    ([start, end]) => end - start > (to - from) / 500,
+  );
   const margin = (to - from) / 20;
   const times = ticks(from + margin, to - margin, mostTicks);
   const labels = axisLabels(times).map(
@@ -44,7 +43,7 @@ function Frame({ of: ground, label, legend, scale, children }) {
     <p class="muted scale">
       <span>${legend}</span>
       ${outages.length > 0 && html`<span><b class="outage"></b>outage</span>`}
-      ${unknown.length > 0 && html`<span><b class="unknown"></b>not known or not loaded</span>`}
+      ${unknown.length > 0 && html`<span><b class="unknown"></b>incomplete</span>`}
     </p>
     <${Scrub} label=${label} timeAt=${(/** @type {number} */ part) => from + part * (to - from)} rollouts=${rollouts}>
       <div class="bars" aria-hidden="true">
@@ -89,7 +88,7 @@ export function WaitChart({ of: whole, title, waits, chosen, onOpen }) {
   const bars = longestFirst.map((event) => {
     const place = across(ground, startOf(event), event.at_ms);
     return html`<a key=${event.id} data-mark class="wait ${event.id === chosen ? 'chosen' : ''}" onClick=${() => onOpen(event)}
-      style=${{ ...place, height: `${(100 * event.waited_ms) / scale.top}%` }} title=${describe(entryOf(event))[0]}></a>`;
+      style=${{ ...place, height: `${(100 * event.waited_ms) / scale.top}%` }} title=${keyText(event.words?.text ?? '')}></a>`;
   });
   const legend = longest > 0 ? `${title}, up to ${duration(longest)}` : title;
   return html`<${Frame} of=${ground} label=${title} legend=${legend} scale=${longest > 0 ? scale : undefined}>${bars}<//>`;

@@ -2,9 +2,10 @@
 import { useEffect, useRef } from '../../vendor/hooks.mjs';
 import { html, Key, Name, Result, Who } from '../ui.js';
 import { count, duration, keyText, times } from '../format.js';
-import { modeOf, resultOf } from '../outcome.js';
+import { modeOf } from '../outcome.js';
 import { isEnd } from '../past.js';
 import { changeParams, currentPage, evidenceLink, hasRole, href, outage, route } from '../state.js';
+import { Original } from '../parts/controls.js';
 import { answered, useApi } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { usePaged } from '../parts/paged.js';
@@ -13,11 +14,10 @@ import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
 import { loggedAt, withAudit } from './audit.js';
-import { entryOf, incidentOf, startOf } from './entry.js';
+import { entryOf, incidentOf, longWait, startOf } from './entry.js';
 import { Gap, Older } from './gaps.js';
 import { Heading, keyLink, KeyThen, openLink, openRow, runLink, spansLink, Story } from './list.js';
 import { useAudit } from './stored.js';
-import { longWait, waitText } from './words.js';
 
 /** @typedef {import('./entry.js').Entry} Entry */
 
@@ -120,6 +120,7 @@ function Opened({ of: entry }) {
       </div>
       <${Story} of=${entry} />
       <${Facts} of=${[...factsOf(event, acquire), ...auditFacts(entry.audit)]} />
+      <${Original} label="Parameters" text=${parametersOf(entry)} />
       <${Links} of=${entry} acquire=${acquire} />
     </div>
     ${event.pile_up && html`<${Waiters} id=${event.id} of=${event.pile_up} />`}
@@ -140,10 +141,13 @@ function factsOf(event, acquire) {
     ['Client', event.key && event.address && !event.pile_up && html`<${Who} of=${event} />`],
     ['Acquired in', event.source && html`<code>${keyText(event.source)}</code>`],
     ['Other holder', event.late?.overlap && html`<${Who} of=${event.late.overlap} />`],
-    ['Waited', waited > 0 && (acquire === event ? span : waitText(acquire))],
+    [
+      'Waited',
+      waited > 0 &&
+        (acquire === event ? span : keyText(acquire.words?.wait?.replace('waited ', '') ?? duration(waited))),
+    ],
     [cause?.kind === 'holder' ? 'Holder' : 'Last holder', cause?.address && html`<${Who} of=${cause} />`],
     ['The cause explains', hasWaited && cause?.kind !== 'mixed' && share],
-    ['Result', event.outcome && !event.outage && html`<${Result} of=${event} /> ${resultOf(event).means}`],
     ['Mode', event.slots && modeOf(event.slots)],
     ['Note', acquire.note && html`<${Name} of=${acquire.note} whole />`],
     ['Lease', event.lease_ms && duration(event.lease_ms)],
@@ -159,11 +163,17 @@ function tokenName({ kind, slots }) {
   return slots ? 'Token' : 'Fencing token';
 }
 
+/** Returns an action as the server has recorded it, or ''. @param {Entry} entry */
+function parametersOf({ action, event: { operator } }) {
+  const parts = action ? [action.name, action.target] : [operator?.action, operator?.target];
+  return keyText(parts.filter(Boolean).join(': '));
+}
+
 /** @param {Api.AuditLine} [line] @returns {import('../parts/facts.js').Fact[]} */
 function auditFacts(line) {
   if (!line) return [];
   return [
-    ['Action', line.action],
+    ['Error', keyText(line.error ?? '')],
     ['User', `${keyText(line.user)}, role ${line.role}`],
     ['From', `${line.address}, via ${line.via}${line.node ? ` and node ${line.node}` : ''}`],
     ['Audit log', `entry ${line.seq}${line.log ? ` on node ${line.log}` : ''}`],
@@ -206,7 +216,7 @@ function Waiters({ id, of: { waiters, listed } }) {
           from: 'tablet',
           cell: (event) => html`<a href=${openLink(event.id)} data-entry=""><${Time} at=${event.at_ms} /></a>`,
         },
-        { name: 'Result', cell: (event) => html`<${Result} of=${event} />${event.standby && ' (standby)'}` },
+        { name: 'Result', cell: (event) => html`<${Result} of=${event} />` },
       ],
     });
   return html`<div class="members" onClick=${openRow}>

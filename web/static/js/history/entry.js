@@ -5,14 +5,30 @@
  * @property {Api.PastEvent} event its id is empty if no link can lead to it
  * @property {number} at_ms
  * @property {Api.Topic} [topic]
- * @property {boolean} [ongoing]
  * @property {boolean} [run] it has a run's page
- * @property {Action} [action]
+ * @property {Action} [action] only from History
  * @property {Api.AuditLine} [audit] what the audit log says about the action
  * @property {string} [seq] the number of an event from the feed
  */
 
 /** @typedef {Omit<NonNullable<Api.ActivityEntry['action']>, 'outcome'> & {outcome: Api.AuditLine['outcome']}} Action */
+
+/** From this length on, a chart draws a wait, and a list stresses it. In ms. */
+export const longWait = 1000;
+
+/** The filters, the most serious one first. @type {Record<Api.Topic, {label: string, tone: string}>} */
+export const topics = {
+  outage: { label: 'Outages', tone: 'bad' },
+  deadlock: { label: 'Deadlocks', tone: 'bad' },
+  failure: { label: 'Failed runs', tone: 'bad' },
+  lost: { label: 'Expired or forced', tone: 'bad' },
+  node: { label: 'Nodes', tone: 'accent' },
+  leader: { label: 'Leaders', tone: 'accent' },
+  action: { label: 'Actions', tone: 'accent' },
+  rejection: { label: 'Rejections', tone: 'warn' },
+  wait: { label: 'Waits and timeouts', tone: 'warn' },
+  other: { label: 'Other', tone: 'warn' },
+};
 
 /** The kinds of events that begin a state. In the history, held_for_ms says how long it lasted. */
 const lastingKinds = ['outage', 'deadlock', 'node_down'];
@@ -25,10 +41,7 @@ export function pastEvent(fields) {
 
 /** @param {Api.PastEvent} event of a timeline @returns {Entry} */
 export function entryOf(event) {
-  const entry = { event, at_ms: event.at_ms, ongoing: event.ongoing };
-  if (event.kind !== 'action' || !event.operator?.action) return entry;
-  const { action: name, outcome = 'unknown', reason = '', ...rest } = event.operator;
-  return { ...entry, action: { ...rest, name, outcome, reason } };
+  return { event, at_ms: event.at_ms };
 }
 
 /** @param {Api.Event} live from the feed @param {number} now when it arrived @returns {Entry} */

@@ -1,12 +1,12 @@
 // The filters of History and Traces. The address holds them, so a link shows the same entries.
 import { html, Empty, Key } from '../ui.js';
 import { count } from '../format.js';
-import { kindName } from '../outcome.js';
+import { kindName } from '../events.js';
 import { changeParams, currentPage, hasRole, href } from '../state.js';
 import { useApi } from '../parts/data.js';
 import { matches } from '../parts/match.js';
 import { chosenTeam, managesKey, onlyMine } from '../team.js';
-import { topics } from './words.js';
+import { topics } from './entry.js';
 
 /** @typedef {{kind: string, key: string, prefix: string, q: string}} Filters */
 

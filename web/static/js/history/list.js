@@ -1,12 +1,14 @@
 // The entries of History.
 import { html, Key } from '../ui.js';
-import { duration, keyText } from '../format.js';
+import { wordsOf } from '../events.js';
+import { duration, keyText, times } from '../format.js';
+import { modeOf } from '../outcome.js';
 import { currentPage, evidenceLink, href, traceLink } from '../state.js';
+import { Sentence } from '../parts/controls.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
 import { loggedAt } from './audit.js';
 import { incidentOf } from './entry.js';
-import { describe, factsText, headingOf, joined, victimsText } from './words.js';
 
 /** @typedef {import('./entry.js').Entry} Entry */
 
@@ -36,33 +38,47 @@ export function runLink({ event, run }) {
   return run ? href('/run', { key: event.key, token: event.token }) : '';
 }
 
-/** The sentence of an entry, with its details. @param {{of: Entry, brief?: boolean}} props brief: for a list */
-export function Story({ of: entry, brief }) {
-  const [sentence, detail] = describe(entry);
-  const { outage, kind, late } = entry.event;
-  const repeatsLoss = kind === 'not_current' && !late?.maybe_delayed; // after an outage, the loss may have no entry
+/** The sentence of an entry, with its details. @param {{of: Entry}} props */
+export function Story({ of: { event, seq } }) {
+  const { text, title } = wordsOf(event);
+  return html`<div class="story"><${Sentence} text=${text || title} /></div><${Notes} of=${event} />
+    ${seq && html`<div class="muted detail">${factsText(event)}</div>`}`;
+}
+
+/** What else the server says about an event. @param {{of: Api.PastEvent}} props */
+export function Notes({ of: { words, outage, kind, late } }) {
+  const notes = words?.notes && html`<${Sentence} text=${words.notes.join(' ')} /> `;
+  const end = words?.until_ms && html`Set to end at <${Time} at=${words.until_ms} />.`;
   const cause =
-    outage &&
-    kind !== 'outage' &&
-    html`<a href=${href('/history', { id: outage.id ?? '' })}>
-      The cause may be the outage of ${duration(outage.to_ms - outage.from_ms)} at <${Time} at=${outage.from_ms} />
-    </a>`;
-  const showsOnlyLateness = brief && late;
-  const below = cause || joined([!showsOnlyLateness && detail, entry.seq && factsText(entry.event)]);
-  return html`<div class="story">${sentence}</div>${below && html`<div class="muted detail">${below}</div>`}
+    outage?.id && kind !== 'outage' && html`<a href=${href('/history', { id: outage.id })}>Show the outage</a>`;
+  const repeatsLoss = kind === 'not_current' && !late?.maybe_delayed; // after an outage, the loss may have no entry
+  return html`${(notes || end || cause) && html`<div class="muted detail notes">${notes}${end}${cause}</div>`}
     <${Lateness} of=${late} quiet=${repeatsLoss} />`;
 }
 
+/** Lists the fields of a live event, which has no page. @param {Api.PastEvent} event */
+function factsText(event) {
+  const facts = [
+    event.client && event.address,
+    event.slots && modeOf(event.slots),
+    event.note && `note ${keyText(event.note)}`,
+    event.renewals && `renewed ${times(event.renewals)}`,
+    event.cooldown_ms && `cooling down for ${duration(event.cooldown_ms)}`,
+    event.token && `${event.kind === 'watched' ? 'run' : 'fencing token'} ${event.token}`,
+  ];
+  return facts.filter(Boolean).join(' · ');
+}
+
 /** Says how late a holder was. A possible overlap stands out. @param {{of?: Api.Late, quiet?: boolean}} props */
-export function Lateness({ of: late, quiet = false }) {
+function Lateness({ of: late, quiet = false }) {
   const tone = late?.overlap && !quiet ? 'overlap' : 'muted';
-  return late && html`<div class="detail lateness ${tone}">${keyText(late.text)}</div>`;
+  return late && html`<div class="detail lateness ${tone}"><${Sentence} text=${late.text} /></div>`;
 }
 
 /** @param {{of: Entry}} props */
 export function Heading({ of: entry }) {
-  const [name, tone] = headingOf(entry);
-  return html`<span class="badge ${tone}">${name}</span>`;
+  const { title, tone = '' } = wordsOf(entry.event);
+  return html`<span class="badge ${tone}">${title}</span>`;
 }
 
 /** When a group of waits began. Its entry's time is its end, which can be after the range. @param {{of: Api.PastEvent}} props */
@@ -76,12 +92,6 @@ function timeCell(entry) {
   const time = html`<${Time} at=${entry.at_ms} fine=${Boolean(entry.seq)} />`;
   const link = id ? openLink(id) : spansLink(entry);
   return link ? html`<${WaitsStart} of=${entry.event} /><a href=${link} data-entry=${id}>${time}</a>` : time;
-}
-
-/** @param {Entry} entry */
-function storyCell(entry) {
-  const victims = victimsText(entry.event);
-  return html`<${Story} of=${entry} brief />${victims && html`<div class="detail">${victims}</div>`}`;
 }
 
 /** The next step from an entry. @param {Entry} entry */
@@ -118,7 +128,7 @@ export function List({ entries }) {
       { name: 'Time', cell: timeCell },
       { name: 'Event', cell: (entry) => html`<${Heading} of=${entry} />` },
       { name: 'Key', kind: 'name', cell: ({ event }) => html`<${KeyThen} of=${event} />` },
-      { name: 'What happened', kind: 'prose', cell: storyCell },
+      { name: 'What happened', kind: 'prose', cell: (entry) => html`<${Story} of=${entry} />` },
       { name: 'Details', kind: 'actions', cell: moreCell },
     ],
   });

@@ -1,7 +1,9 @@
 // The list of History: what the server has stored, with the audit logs for those who may read them.
 import { html } from '../ui.js';
+import { triesText } from '../format.js';
 import { currentPage, hasRole, href } from '../state.js';
 import { useFirst } from '../contention/text.js';
+import { Command, Original } from '../parts/controls.js';
 import { useApi } from '../parts/data.js';
 import { rangeParams, rangeText } from '../parts/range.js';
 import { setPageRange } from '../parts/range-picker.js';
@@ -10,7 +12,6 @@ import { auditReach, withAudit } from './audit.js';
 import { NoEntries, pageFilters, passesFilters } from './filters.js';
 import { Gap, Gaps, ListEnd, Omitted } from './gaps.js';
 import { List } from './list.js';
-import { triesText } from './words.js';
 
 /** @typedef {import('./entry.js').Entry} Entry */
 /** @typedef {import('../parts/range.js').Range} Range */
@@ -44,7 +45,15 @@ export function storedEntries(pages, audit) {
   const from = pages[pages.length - 1].next ? loaded[loaded.length - 1].at_ms : pages[0].from_ms;
   /** @param {Entry} entry */
   const isListed = ({ at_ms: at, event, action, audit: line }) => {
-    const texts = [event.kind, line?.user, line?.action, line?.reason, line?.outcome, action?.target];
+    const texts = [
+      event.kind,
+      line?.user,
+      line?.action,
+      line?.reason,
+      line?.outcome,
+      action?.target,
+      event.words?.text,
+    ];
     return at >= from && at <= pages[0].to_ms && passesFilters(event.key, texts);
   };
   const onlyLogged = logged.filter(isListed);
@@ -107,13 +116,16 @@ function AuditGaps({ of: { data, problem }, from, ofActions }) {
 
   const missing = data.nodes
     .filter((node) => node.error && (ofActions || !node.removed))
-    .map(({ id, error }) => html`<${Gap}><b>The audit log of node ${id} is missing</b>: ${error}<//>`);
+    .map(
+      ({ id, error }) => html`<${Gap}><b>The audit log of node ${id} is missing.</b><//><${Original} text=${error} />`,
+    );
   const known = data.complete_since_ms ?? 0;
   const cutOff = html`<${Gap}>
     Entries of the audit log from before <${Time} at=${known} /> may be missing. Try an earlier range, or the nodes’ files.
   <//>`;
   const disabled = html`<${Gap}>
-    <b class="late">Actions are disabled: the audit log cannot be opened.</b> See the server log, and check admin.audit_file.
+    <b class="late">Actions are disabled: the audit log cannot be opened.</b>${' '}
+    See the server log, and check <code>admin.audit_file</code>.
   <//>`;
   return html`${!data.file && disabled}${missing}${ofActions && known > from && cutOff}`;
 }
@@ -124,6 +136,6 @@ function AuditNote({ file }) {
     return html`<footer class="muted">You need the operator role to see who performed an action, and the audit log.</footer>`;
   return (
     file &&
-    html`<footer class="muted">To verify this node’s audit log, run <code>ticketing audit verify ${file}</code></footer>`
+    html`<footer class="muted">To verify this node’s audit log:<${Command} text="ticketing audit verify ${file}" /></footer>`
   );
 }

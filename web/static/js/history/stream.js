@@ -4,6 +4,7 @@ import { html } from '../ui.js';
 import { count } from '../format.js';
 import { keptPerKind, kinds, newest } from '../events.js';
 import { changeParams, currentPage, droppedListeners, eventListeners, feed, feedState } from '../state.js';
+import { Command } from '../parts/controls.js';
 import { Time } from '../parts/time.js';
 import { liveEntry } from './entry.js';
 import { NoEntries, pageFilters, passesFilters, ResultChoice } from './filters.js';
@@ -38,12 +39,12 @@ function useEvents(key, renewals) {
     let received = 0;
     const add = (/** @type {Api.Event} */ event) =>
       incoming.push(liveEntry({ ...event, seq: String(++received) }, Date.now()));
-    const skip = (/** @type {number} */ n) =>
-      add({ kind: dropped, text: `${count(n)} events skipped: too many to show` });
+    const addGap = (/** @type {string} */ text) => add({ kind: dropped, words: { title: 'gap', tone: 'warn', text } });
+    const skip = (/** @type {number} */ n) => addGap(`${count(n)} events skipped: too many to show`);
     eventListeners.add(add);
     droppedListeners.add(skip);
     const unsubscribe = feedState.subscribe((now) => {
-      if (now === 'lost') add({ kind: dropped, text: 'The connection was lost, so events may be missing here' });
+      if (now === 'lost') addGap('The connection was lost, so events may be missing here');
     });
 
     const flush = setInterval(() => {
@@ -68,8 +69,7 @@ export function StreamChoices() {
   const renewals = wantsRenewals();
   const button = html`<button type="button" aria-pressed=${renewals} title="Long-held locks are renewed every few seconds"
     onClick=${() => changeParams({ renewals: renewals ? '' : '1' })}>Show renewals</button>`;
-  const results = Object.keys(kinds).filter((kind) => kind !== dropped);
-  return html`<${ResultChoice} of=${results} value=${currentPage().query.get('result') ?? ''} />
+  return html`<${ResultChoice} of=${kinds} value=${currentPage().query.get('result') ?? ''} />
     ${pageFilters().key && button}`;
 }
 
@@ -87,7 +87,7 @@ export function Stream({ following, range }) {
 
   const empty = html`<${NoEntries} title="No events yet">
     <p>Grants, releases, expired leases and rejected requests appear here as they happen.</p>
-    <code class="command">./ticketing run nightly-report -- sleep 30</code>
+    <${Command} text="./ticketing run nightly-report -- sleep 30" />
   <//>`;
   const earlier = html`The server doesn’t keep ordinary events, so this list begins at <${Time} at=${since} />.`;
   return html`

@@ -12,8 +12,8 @@ import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { When } from '../problems/row.js';
 import { clientLines, keyLines } from './parts.js';
-import { gapOf, noneIn, spanText, timesOf } from './times.js';
-import { isUnusual, keptToOneKey, lengthOf, peakClient, settingText, settingsOf } from './unusual.js';
+import { settingText, settingsOf } from './settings.js';
+import { gapOf, lengthOf, spanText, timesOf } from './times.js';
 
 /** @typedef {Pick<Api.HoldTally, 'chart' | 'client' | 'clients'>} Seen */
 /** @typedef {{subject: Content, facts?: Content, seen?: Seen, times?: Content, gap?: Content, tone?: string}} Line */
@@ -36,6 +36,11 @@ export function useHolds(subject) {
   const isLong = range.to - range.from > 3600000;
   pause.current = total > manyHolds || isLong ? slowInterval : interval;
   return polled;
+}
+
+/** Counts the holds that ended with an error. @param {Api.Holds | null} summary */
+export function errorsIn(summary) {
+  return summary?.rows.reduce((sum, row) => sum + row.errors.count, 0) ?? 0;
 }
 
 /** Links to a key at a time. @param {{key: string, from_ms: number, to_ms: number}} held */
@@ -62,18 +67,6 @@ function errorLine(errors, summary) {
   };
 }
 
-/**
- * Charts some times in the same way as their row.
- * @param {{from_ms: number, to_ms: number, client: string}[]} spans @param {Api.HoldRow} row @param {Api.Holds} summary
- * @returns {Seen}
- */
-function seenOf(spans, { holds }, summary) {
-  const step = lengthOf(summary) / holds.chart.length;
-  const starts = holds.chart.map((_, i) => summary.from_ms + i * step);
-  const chart = starts.map((start) => spans.filter((one) => one.from_ms < start + step && one.to_ms >= start).length);
-  return { chart, client: spans[0].client, clients: new Set(spans.map((one) => one.client)).size };
-}
-
 /** Puts the longest hold beside the average, and links to its time. @param {Api.HoldRow} row */
 function lengthsOf({ holds, held_ms: held, longest: [longest] }) {
   if (!longest) return null;
@@ -87,16 +80,6 @@ function lengthsOf({ holds, held_ms: held, longest: [longest] }) {
 }
 
 /** @param {Api.HoldRow} row @param {Api.Holds} summary @returns {Line[]} */
-function peakLines(row, summary) {
-  const client = peakClient(row);
-  if (!client) return [];
-  const { peak, holds, most_at_once: most } = client;
-  const subject = html`<b>${count(most)} held at once</b>`;
-  const seen = seenOf([{ ...peak, client: holds.client }], row, summary);
-  return [{ subject, facts: `for ${duration(lengthOf(peak))}`, seen, times: spanText(peak, summary), tone: 'plain' }];
-}
-
-/** @param {Api.HoldRow} row @param {Api.Holds} summary @returns {Line[]} */
 function burstLines({ bursts, largest_burst: largest, more_keys: isPartial }, summary) {
   if (bursts.count === 0) return [];
   const subject = html`<b>same key ${bursts.count > 1 && 'up to '}${count(largest.count)} times in a row</b>`;
@@ -104,16 +87,6 @@ function burstLines({ bursts, largest_burst: largest, more_keys: isPartial }, su
   const facts = html`${number} on ${keyLink(largest)}`;
   const seen = { ...bursts, client: largest.client };
   return [{ subject, facts, seen, times: spanText(bursts, summary), tone: 'plain' }];
-}
-
-/** @param {Api.HoldRow} row @param {Api.Holds} summary @returns {Line[]} */
-function soleKeyLines(row, summary) {
-  if (!keptToOneKey(row)) return [];
-  const sole = row.sole_key;
-  const subject = html`<b>one key for ${duration(lengthOf(sole))}</b>`;
-  const facts = html`${counted(sole.count, 'hold')} of ${keyLink(sole)}, and ${noneIn(sole, summary)} of the other keys`;
-  const seen = seenOf([{ ...sole, client: '' }], row, summary);
-  return [{ subject, facts, seen, times: spanText(sole, summary), tone: 'plain' }];
 }
 
 /**
@@ -142,14 +115,12 @@ function linesOf(row, summary, subject) {
   const errors = row.errors.count > 0 ? [errorLine(row.errors, summary)] : [];
   const findings = [
     ...errors,
-    ...peakLines(row, summary),
     ...differing.map((one) => settingLine(one, differing, summary)),
     ...burstLines(row, summary),
   ];
   return [
     { subject, facts, seen: row.holds, times: timesOf(row, summary), gap: gapOf(row, summary) },
     ...findings.map((line) => ({ ...line, facts: html`${line.facts}${line.seen && byClients(line.seen)}` })),
-    ...soleKeyLines(row, summary),
   ];
 }
 
@@ -160,7 +131,7 @@ function linesOf(row, summary, subject) {
 export function HoldsCard({ of: { data: summary, problem }, by, ofKey }) {
   const [expanded, setExpanded] = useState(/** @type {string[]} */ ([]));
   const all = summary?.rows ?? [];
-  const unusual = all.filter(isUnusual);
+  const unusual = all.filter((row) => row.errors.count > 0 || settingsOf(row).differing.length > 0);
   const [rows, more] = useFirst([...new Set([...unusual, ...all])], Math.max(firstRows, unusual.length));
   if (problem && !summary) {
     return html`<p class="holds-summary muted">The holds can’t be summarized: ${problem.message}.</p>`;

@@ -2,8 +2,7 @@
 import { html, ClientLink, Key, Name } from '../ui.js';
 import { count, duration } from '../format.js';
 import { counted } from '../contention/text.js';
-import { gapOf, spanText, timesOf } from './times.js';
-import { firstParts, lengthOf } from './unusual.js';
+import { gapOf, lengthOf, spanText, timesOf } from './times.js';
 
 /** @typedef {import('./card.js').Line} Line */
 
@@ -14,11 +13,20 @@ const firstOfManyKeys = 3;
 /** Shorter waits aren't mentioned, in ms. */
 const leastWait = 1000;
 
+/**
+ * Returns the clients or keys that were held for the longest time.
+ * @template {Api.HoldClient | Api.HoldKey} Part
+ * @param {Part[]} parts @param {number} limit
+ */
+function firstParts(parts, limit) {
+  return parts.toSorted((a, b) => b.held_ms - a.held_ms).slice(0, limit);
+}
+
 /** @param {Api.HoldClient | Api.HoldKey} part @param {Api.Holds} summary */
 function figuresOf(part, summary) {
   const { holds, held_ms: held, longest_wait: wait, most_in_a_row: inARow } = part;
   const length = `${holds.count > 1 ? 'averaging' : 'of'} ${duration(held / holds.count)}`;
-  const waited = `${wait.standby ? 'On standby for' : 'Longest wait'} ${duration(lengthOf(wait))}`;
+  const waited = `${wait.standby ? 'Waited to take over for' : 'Longest wait'} ${duration(lengthOf(wait))}`;
   const facts = html`${counted(holds.count, 'hold')} ${length}
     ${inARow && html`<div class="detail"><b>up to ${count(inARow)} in a row</b></div>`}
     ${lengthOf(wait) >= leastWait && html`<div class="muted detail">${waited}, ${spanText(wait, summary)}</div>`}`;

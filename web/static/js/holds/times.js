@@ -2,20 +2,24 @@
 import { html } from '../ui.js';
 import { duration } from '../format.js';
 import { time } from '../contention/text.js';
-import { isRecorded, lengthOf } from './unusual.js';
 
-/** @typedef {import('./unusual.js').Activity} Activity */
+/** @typedef {Api.HoldRow | Api.HoldClient | Api.HoldKey} Activity */
 
 /** Shorter times without holds aren't mentioned, in ms. */
 const leastGap = 10000;
+
+/** @param {{from_ms: number, to_ms: number}} span */
+export const lengthOf = (span) => span.to_ms - span.from_ms;
+
+/** Whether the summary has every hold of a time. @param {{from_ms: number, to_ms: number}} span @param {Api.Holds} summary */
+function isRecorded(span, { gaps = [], now_ms: now }) {
+  return now !== undefined && !gaps.some((gap) => gap.from_ms < span.to_ms && gap.to_ms > span.from_ms);
+}
 
 /** @param {{from_ms: number, to_ms: number}} span @param {Api.Holds} summary */
 export function spanText({ from_ms: from, to_ms: to }, summary) {
   return [...new Set([time(from), to === summary.now_ms ? 'now' : time(to)])].join(' to ');
 }
-
-/** @param {{from_ms: number, to_ms: number}} span @param {Api.Holds} summary */
-export const noneIn = (span, summary) => (isRecorded(span, summary) ? 'none' : 'none recorded');
 
 /** @param {Activity} activity @param {Api.Holds} summary */
 export function timesOf(activity, summary) {
@@ -26,6 +30,6 @@ export function timesOf(activity, summary) {
 export function gapOf(activity, summary) {
   const gap = activity.longest_break;
   if (lengthOf(gap) < leastGap) return null;
-  const text = `${noneIn(gap, summary)} for ${duration(lengthOf(gap))}`;
+  const text = `${isRecorded(gap, summary) ? 'none' : 'none recorded'} for ${duration(lengthOf(gap))}`;
   return html`${text}<div class="muted detail">${spanText(gap, summary)}</div>`;
 }

@@ -1,5 +1,4 @@
 // The chart of a job's runs, and the list of all its starts in the page's time range.
-import { useMemo } from '../../vendor/hooks.mjs';
 import { html, Badge, Empty } from '../ui.js';
 import { useFirst } from '../contention/text.js';
 import { duration, keyText } from '../format.js';
@@ -8,22 +7,36 @@ import { at, until } from '../jobs.js';
 import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
-import { Durations, Mark, OutageLink, RunClient, RunLegend, markOf, runText } from '../runs.js';
-import { isIn, startsOf } from './findings.js';
-import { linkToRun } from './unusual.js';
+import { Durations, Mark, OutageLink, RunClient, RunLegend, markOf, runLink, runText } from '../runs.js';
+import { evidenceLink } from '../state.js';
 
-/** @typedef {import('./findings.js').Start} Start */
-/**
- * @typedef {object} Props
- * @property {Api.Job} of
- * @property {Api.JobRun[]} runs
- * @property {Api.HistoryGap[]} gaps
- * @property {import('../parts/data.js').Polled<Api.Timeline>} timeline
- */
+/** @typedef {Api.JobRun} Start */
+/** @typedef {{of: Api.Job, runs: Start[], timeline: import('../parts/data.js').Polled<Api.Timeline>}} Props */
 
-/** How many starts the list shows at first, and how many runs the chart draws. */
+/** How many starts the list shows at first. */
 const firstStarts = 40;
-const drawnRuns = 90;
+
+/** How many runs the chart needs to show a trend, and how many it draws at most. */
+const leastDrawn = 5;
+const mostDrawn = 90;
+
+/**
+ * One entry can stand for several scheduled times without a run.
+ * @param {Start} run @param {import('../parts/range.js').Range} range
+ */
+export function isIn(run, { from, to, since }) {
+  const start = Date.parse(run.start);
+  const end = run.periods && run.period_end ? Date.parse(run.period_end) : start + run.duration_ms;
+  return end >= from && (since !== '' || start <= to);
+}
+
+/** A run that has no page any more opens on the page of its key. @param {{job: Api.Job, run: Start}} props */
+export function StartTime({ job, run: { token, start, duration_ms: length, has_page: hasPage } }) {
+  if (!token) return at(job, start);
+  const from = Date.parse(start);
+  const link = hasPage ? runLink(job.key, token) : evidenceLink('/key', { key: job.key }, from, from + length);
+  return html`<a href=${link}>${at(job, start)}</a>`;
+}
 
 /**
  * A range that ends now also lists the earlier runs in the job's record, or a daily job would rarely have any.
@@ -32,10 +45,9 @@ const drawnRuns = 90;
 export function Runs(props) {
   const { of: job, runs, timeline } = props;
   const range = pageRange();
-  const isShown = (/** @type {Api.JobRun} */ run) => Boolean(range.since) || isIn(run, range);
-  const starts = useMemo(() => startsOf(runs, timeline.data?.events ?? []), [runs]);
-  const [listed, more] = useFirst(starts.filter(isShown).reverse(), firstStarts);
-  if (starts.length === 0) return html`<${NoRuns} of=${job} />`;
+  const shown = runs.filter((run) => range.since || isIn(run, range));
+  const [listed, more] = useFirst(shown.toReversed(), firstStarts);
+  if (runs.length === 0) return html`<${NoRuns} of=${job} />`;
 
   const title = range.since ? 'Recent runs' : 'Runs in this range';
   const rows = table({
@@ -45,34 +57,30 @@ export function Runs(props) {
     columns: columnsOf(job, listed),
     empty: timeline.data && html`<${Empty} title="The server has no record of a run in this range" />`,
   });
-  const drawn = runs.filter(isShown).slice(-drawnRuns);
+  const drawn = shown.filter((run) => run.token || run.unusual).slice(-mostDrawn);
   const chart = html`<section class="card flush">
     <header><h2>Durations</h2></header>
     <${Durations} of=${job} runs=${drawn} />
     <${RunLegend} runs=${drawn}>Click or drag to see what else happened then.</${RunLegend}>
   </section>`;
-  return html`${drawn.some((run) => run.token) && chart}
+  return html`${drawn.filter((run) => run.token).length >= leastDrawn && chart}
     <section class="card flush job-runs"><header><h2>${title}</h2></header><${Unknown} ...${props} />${rows}${more}</section>`;
 }
 
 /** @param {Api.Job} job @param {Start[]} starts @returns {(import('../parts/table.js').Column<Start> | false)[]} */
 function columnsOf(job, starts) {
   const hasLockedRuns = [...starts, ...job.runs].some((run) => run.token && !run.watched);
-  const started = (/** @type {Start} */ run) =>
-    run.token ? html`<a href=${linkToRun(job.key, run)}>${at(job, run.start)}</a>` : at(job, run.start);
-  const scheduled = (/** @type {Start} */ { tick, token, event }) => {
-    if (tick) return html`<${Time} at=${tick} />`;
-    return html`<span class="muted">${token && event ? 'not kept' : '–'}</span>`;
-  };
+  const scheduled = (/** @type {Start} */ { tick }) =>
+    tick ? html`<${Time} at=${tick} />` : html`<span class="muted">–</span>`;
   const outcome = (/** @type {Start} */ run) => html`<${Mark} of=${markOf(run)} />${runText(run)}${' '}
     ${run.watched && hasLockedRuns && html`<${Badge} kind="warn">no lock<//>`}
     <${OutageLink} of=${run} />
     ${run.token && html`<div class="narrow">on ${keyText(run.host ?? '')}, ${duration(run.duration_ms)}</div>`}`;
-  const clients = (/** @type {Start} */ { watched, clients: [client, ...others] }) =>
+  const clients = (/** @type {Start} */ { watched, client: first, clients: [client, ...others] = [first ?? ''] }) =>
     html`<${RunClient} of=${{ client, watched }} />
       ${others.length > 0 && html`<div class="muted" title=${keyText(others.join(', '))}>and ${others.length} more</div>`}`;
   return [
-    { name: 'Started', cell: started },
+    { name: 'Started', cell: (run) => html`<${StartTime} job=${job} run=${run} />` },
     starts.some((run) => run.tick) && { name: 'Scheduled', from: 'desktop', cell: scheduled },
     { name: 'Outcome', kind: 'prose', cell: outcome },
     { name: 'Client', kind: 'name', from: 'tablet', cell: clients },
@@ -81,11 +89,11 @@ function columnsOf(job, starts) {
 }
 
 /** Says which starts the list may lack. @param {Props} props */
-function Unknown({ of: { skips_since: skipsSince }, gaps, timeline: { data, problem } }) {
+function Unknown({ of: { skips_since: skipsSince }, timeline: { data, problem } }) {
   const { from } = pageRange();
-  if (!data) return problem && html`<${Gap}>Only the latest runs are known: ${problem.message}.<//>`;
+  if (!data) return problem && html`<${Gap}>Only the latest runs are listed, because the history didn’t load.<//>`;
   const lacksSkips = skipsSince && Date.parse(skipsSince) > from;
-  return html`<${Gaps} of=${gaps} from=${from} what="Runs" />
+  return html`<${Gaps} of=${data.gaps} from=${from} what="Runs" />
     ${lacksSkips && html`<${Gap}>Skipped starts may be missing before <${Time} at=${skipsSince} />.<//>`}
     ${data.next && html`<${Gap}>This range has too many starts to list. Choose a shorter one.<//>`}`;
 }

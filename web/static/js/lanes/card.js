@@ -9,8 +9,6 @@ import { useRollouts } from '../parts/marks.js';
 import { rangeParams } from '../parts/range.js';
 import { setPageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
-import { Findings } from './findings.js';
-import { LongestHold } from './longest-hold.js';
 import { Picture } from './picture.js';
 import { serverTime } from './record.js';
 import { frozen, scenesOf } from './scene.js';
@@ -102,11 +100,9 @@ function Lanes({ title, recording, state, range, listed, startsFitted }) {
       ${scene.isFitted || !fits ? zoom : range.since !== '1m' && watch}
     </header>
     <div class="data">
-      <${Findings} scene=${scene} until=${range.since ? Infinity : range.to} isLoaded=${stored !== null} />
       <${Picture} scene=${scene} rollouts=${rollouts}>
         ${emptyText(stored, hasGap)} ${stored && html`<${LastHold} of=${state} />`}
       <//>
-      ${listed && html`<${LongestHold} lanes=${scene.lanes} state=${state} />`}
     </div>
     <footer>
       <${Legend} hasGap=${hasGap} />${(range.since || paused) && pause}
@@ -159,6 +155,7 @@ function Legend({ hasGap }) {
   ];
   const items = [
     ['wait', 'waiting'],
+    ['standby', 'waiting to take over'],
     ['hold', 'holding'],
     ['lease', 'rest of the lease'],
     ['renewal', 'renewed'],

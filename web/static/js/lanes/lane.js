@@ -1,7 +1,6 @@
 // One lane of the picture of a key: a client's name, and its waits, holds and lease.
 import { html, ClientLink, Name } from '../ui.js';
-import { count, duration, running } from '../format.js';
-import { triesText } from '../history/words.js';
+import { count, duration, running, triesText } from '../format.js';
 import { barsOf, lateSpan, marksOf, xOf } from './layout.js';
 
 /** @typedef {import('./layout.js').Span} Span */

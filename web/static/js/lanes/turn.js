@@ -1,17 +1,12 @@
 // Describes one bar of the picture of a key, and opens its trace.
 import { get, Problem } from '../api.js';
-import { clock, duration, keyText, whoText } from '../format.js';
-import { resultOf } from '../outcome.js';
+import { wordsOf } from '../events.js';
+import { clock, keyText, whoText } from '../format.js';
 import { notify, traceLink } from '../state.js';
 import { rememberClicked } from '../history/chosen.js';
-import { entryOf } from '../history/entry.js';
 import { openLink } from '../history/list.js';
-import { describe, waitText } from '../history/words.js';
 
 /** @typedef {import('./recording.js').Turn} Turn */
-
-/** @type {Record<string, string>} */
-const endings = { expired: 'Its lease expired.', forced: 'An admin released it by force.' };
 
 /**
  * Returns the sentences about a turn. They don't change as time passes, so that a screen reader says them once.
@@ -24,11 +19,11 @@ export function turnText(turn, isOngoing) {
   if (acquire.kind === 'waiting') {
     const reason = acquire.cause ? ` because ${keyText(acquire.cause.text)}` : '';
     const verb = isOngoing ? 'has been' : 'had been';
-    return `${who} ${verb} waiting since ${at(turn.queued)}${acquire.standby ? ' as a standby' : ''}${reason}.`;
+    return `${who} ${verb} waiting since ${at(turn.queued)}${acquire.standby ? ' to take over' : ''}${reason}.`;
   }
-  if (!turn.token) return `${describe(entryOf(acquire))[0]} (${at(turn.decided)}).`;
+  if (!turn.token) return `${storyOf(acquire)} That was at ${at(turn.decided)}.`;
 
-  const wait = acquire.waited_ms > 0 ? ` It had waited ${waitText(acquire)}.` : '';
+  const wait = acquire.words?.wait ? ` It had ${keyText(acquire.words.wait)}.` : '';
   if (isOngoing) {
     if (turn.reserved) return `${who} has held the lock since ${at(turn.decided)}, and has reserved it.${wait}`;
     const lease = deadline ? ` Its lease expires at ${at(deadline)} unless it is renewed.` : '';
@@ -36,14 +31,14 @@ export function turnText(turn, isOngoing) {
   }
   if (!end) return `${who} acquired the lock at ${at(turn.decided)}. The end of this hold is not known.${wait}`;
 
-  const { name, code, means } = resultOf(end);
-  const result = end.outcome ? `Result: ${[name, code].filter(Boolean).join(', ')}.` : '';
-  const hold = `${who} held the lock for ${duration(turn.until - turn.decided)} from ${at(turn.decided)}.`;
-  const source = end.source && `It was acquired in ${keyText(end.source)}.`;
-  const remark = (end.errored || end.gave_up) && !end.why_lost && means;
-  const loss = [end.why_lost, end.last_heard, end.late?.text].map((text = '') => keyText(text));
-  const sentences = [hold, endings[end.kind] ?? result, remark, ...loss, source];
-  return `${sentences.filter(Boolean).join(' ')}${wait}`;
+  const source = end.source ? ` in ${keyText(end.source)}` : '';
+  return `${storyOf(end)} It was acquired at ${at(turn.decided)}${source}.${wait}`;
+}
+
+/** Returns all that the server says about an event. @param {Api.PastEvent} event */
+function storyOf(event) {
+  const { title, text, notes = [] } = wordsOf(event);
+  return keyText([`${text || title}.`, ...notes, event.late?.text].filter(Boolean).join(' '));
 }
 
 /** Opens the trace of a turn. Without one, it shows the turn's entry in the history, if there is one. @param {Turn} turn */

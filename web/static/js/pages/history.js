@@ -13,13 +13,12 @@ import { Time } from '../parts/time.js';
 import { mineParameter } from '../team.js';
 import { EventChart } from '../history/chart.js';
 import { Chosen, closeEntry } from '../history/chosen.js';
-import { nearest } from '../history/entry.js';
+import { nearest, topics } from '../history/entry.js';
 import { Follow, KeyLinks, pageFilters, Scope, Topics } from '../history/filters.js';
 import { Gap } from '../history/gaps.js';
 import { openLink } from '../history/list.js';
 import { Stored, storedEntries, useAudit } from '../history/stored.js';
 import { Stream, StreamChoices } from '../history/stream.js';
-import { topics } from '../history/words.js';
 
 /** @typedef {import('../api.js').Query} Query */
 /** @typedef {import('../history/entry.js').Entry} Entry */
@@ -67,7 +66,7 @@ export function History() {
   /** @param {Api.Activity} shown */
   const chart = (shown) => {
     const { complete_since_ms: known, outages, buckets, buckets_from_ms: from, buckets_to_ms: to } = shown;
-    const ground = { from, to, known, outages, at: range.at, rollouts };
+    const ground = { from, to, known, gaps: shown.only_counted, outages, at: range.at, rollouts };
     return html`<${EventChart} of=${ground} buckets=${withActions(buckets, from, to, onlyLogged)} />`;
   };
   const paused =

@@ -1,5 +1,5 @@
 // The page of a job: its state and the reason, what was unusual in the time range, its runs, its settings and its incidents.
-import { useMemo, useState } from '../../vendor/hooks.mjs';
+import { useState } from '../../vendor/hooks.mjs';
 import { html, Key, Title } from '../ui.js';
 import { ActionDialog } from '../dialog.js';
 import { duration, keyText } from '../format.js';
@@ -18,18 +18,18 @@ import {
   until,
 } from '../jobs.js';
 import { JobName, LabeledKey, withFile } from '../job-label.js';
-import { gapsOf, isIn, runsOf } from '../job/findings.js';
 import { Runs } from '../job/starts.js';
-import { Aftermath, UnusualRuns } from '../job/unusual.js';
+import { OtherStarts, UnusualRuns } from '../job/unusual.js';
 import { useKeys } from '../keyboard.js';
 import { Machines, SilenceNote } from '../machines.js';
 import { OutputOfRun } from '../output.js';
+import { Command, Menu, Sentence } from '../parts/controls.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { Problems } from '../problems/list.js';
-import { OutageLink, runLink } from '../runs.js';
+import { OutageLink, runLink, runText } from '../runs.js';
 import { back, currentPage, href } from '../state.js';
 import { PauseButton, PauseNote } from '../pause.js';
 import { StopButton, StopNote, targetsOf } from '../stop.js';
@@ -37,7 +37,7 @@ import { mayOperate } from '../team.js';
 
 /** @typedef {import('../parts/facts.js').Fact} Fact */
 
-/** How often the range's events are requested, in ms, and how many. The job's record has the latest runs sooner. */
+/** How often the range's runs are requested while the job's record stays the same, in ms, and from how many events. */
 const historyInterval = 30000;
 const mostEvents = 2000;
 
@@ -54,31 +54,31 @@ export function JobPage({ note }) {
   const question = html`<${LabeledKey} label=${data?.label} name=${key} />${when}`;
   const [oldest, ...others] = data ? targetsOf(data) : [];
   return html`<${Title} title=${keyText(data?.label ?? key)} head=${head} question=${question}>
-      ${!data?.watched && html`<a class="button" href=${href('/key', { key })}>Show its lock</a>`}
       <${StopButton} of=${oldest} others=${others} onDone=${reload} />
       ${data && html`<${PauseButton} of=${data} onDone=${reload} />`}
+      <${Menu}>
+        ${data && !data.watched && html`<a href=${href('/key', { key })}>Show its lock</a>`}
+        ${data && mayOperate(key) && html`<${RecordActions} of=${data} onChanged=${reload} />`}
+      <//>
     </${Title}>
     ${note}
-    ${answered(polled, (job) => html`<${Sections} of=${job} onChanged=${reload} />`)}`;
+    ${answered(polled, (job) => html`<${Sections} of=${job} />`)}`;
 }
 
-/** @param {{of: Api.Job, onChanged: () => void}} props */
-function Sections({ of: job, onChanged }) {
-  const range = pageRange();
-  const query = { key: job.key, limit: mostEvents, ...rangeParams(range) };
-  const timeline = useApi('/timeline', query, historyInterval);
-  const events = timeline.data?.events ?? [];
-  const runs = useMemo(() => {
-    const earlier = job.earlier_runs?.filter((run) => isIn(run, range)) ?? [];
-    return runsOf([...earlier, ...job.runs], events);
-  }, [job, timeline.data]);
-  const gaps = gapsOf(job, runs, timeline.data).filter((gap) => gap.to_ms > range.from);
+/** @param {{of: Api.Job}} props */
+function Sections({ of: job }) {
+  const query = { key: job.key, runs: 1, limit: mostEvents, ...rangeParams(pageRange()) };
+  const version = job.runs.map((run) => run.token + run.text).join();
+  const timeline = useApi('/timeline', query, historyInterval, version);
+  const joined = timeline.data?.runs ?? job.runs.map((run) => ({ ...run, has_page: true }));
+  const current = currentRuns(job); // their durations grow
+  const runs = joined.map((run) => ({ ...run, ...current.find(({ token }) => token === run.token) }));
   return html`<div class="grid aside job-page">
-    <${Summary} of=${job} runs=${runs} />
-    <${UnusualRuns} of=${job} runs=${runs} events=${events} shownFailure=${unresolvedFailure(job)?.token} />
+    <${Summary} of=${job} />
+    <${UnusualRuns} of=${job} runs=${runs} shownFailure=${unresolvedFailure(job)?.token} />
     <${Problems} lockKey=${job.key} except=${isShownAbove} />
-    <div class="stack span-8"><${Runs} of=${job} runs=${runs} gaps=${gaps} timeline=${timeline} /><${Incidents} of=${job} /></div>
-    <div class="stack span-4"><${Settings} of=${job} onChanged=${onChanged} /><${Machines} of=${job} /></div>
+    <div class="stack span-8"><${Runs} of=${job} runs=${runs} timeline=${timeline} /><${Incidents} of=${job} /></div>
+    <div class="stack span-4"><${Settings} of=${job} /><${Machines} of=${job} /></div>
   </div>`;
 }
 
@@ -87,10 +87,11 @@ function isShownAbove(row) {
   return row.kind === 'job' && (Boolean(row.concern) || row.code === 'failed_run');
 }
 
-/** @param {{of: Api.Job, runs: Api.JobRun[]}} props */
-function Summary({ of: job, runs }) {
+/** @param {{of: Api.Job}} props */
+function Summary({ of: job }) {
   const steps = job.steps?.map((step) => html`<${Step} of=${step} />`);
   const failure = unresolvedFailure(job);
+  const isUnsaid = failure && !headline(job).includes(keyText(failure.detail ?? failure.text));
   const newest = job.runs.at(-1);
   const running = currentRuns(job);
   const [oldest, ...others] = running;
@@ -107,9 +108,11 @@ function Summary({ of: job, runs }) {
     ${job.caveat && html`<p class="order caveat-note">${job.caveat}</p>`}
     <${SilenceNote} of=${job} />
     ${newest?.lost_in && html`<p><${OutageLink} of=${newest} button /></p>`}
-    ${failure && html`<${Aftermath} of=${failure} runs=${runs} job=${job.key} />`}
+    ${isUnsaid && html`<p><b>Its last run:</b> ${runText(failure)}</p>`}
+    ${failure && html`<${OtherStarts} key="starts ${failure.token}" job=${job.key} token=${failure.token} />`}
     ${failure && html`<${OutputOfRun} every=${5000} key=${failure.token} query=${{ key: job.key, token: failure.token }} />`}
     ${steps && html`<ul class="job-advice" aria-label="What to do">${steps}</ul>`}
+    <${Facts} of=${runFacts(job)} />
   </section>`;
 }
 
@@ -123,22 +126,25 @@ function unresolvedFailure({ last_run: last, last_failure: failure }) {
  * @param {{of: {text: string, command?: string}}} props
  */
 function Step({ of: { text, command } }) {
-  return html`<li>${keyText(text)} ${command && html`<code>${keyText(command)}</code>`}</li>`;
+  return html`<li><${Sentence} text=${text} /> ${command && html`<${Command} text=${keyText(command)} />`}</li>`;
 }
 
-/** @param {{of: Api.Job, onChanged: () => void}} props */
-function Settings({ of: job, onChanged }) {
+/** @param {{of: Api.Job}} props */
+function Settings({ of: job }) {
   const noLock = html`none, so it always runs. To run it on only one host, use${' '}
     <code>ticketing crontab wrap --install --lock LINE</code> with its line number in the crontab.`;
   const lock = job.runs.some((run) => run.token && !run.watched)
     ? 'none in its latest run, unlike earlier ones'
     : noLock;
-  const facts = [...runFacts(job), ['Lock', job.watched && lock], ...scheduleFacts(job), ...alertFacts(job)];
+  const facts = [['Lock', job.watched && lock], ...scheduleFacts(job), ...alertFacts(job)];
   return html`<section class="card job-facts">
+    <header><h2>Schedule and alerts</h2></header>
     <${Facts} of=${facts} />
-    ${mayOperate(job.key) && html`<${RecordActions} of=${job} onChanged=${onChanged} />`}
   </section>`;
 }
+
+/** @param {Api.Job} job @param {string} time */
+const soon = (job, time) => `${at(job, time)} (${until(job, time)})`;
 
 /** @param {Api.Job} job @returns {Fact[]} */
 function runFacts(job) {
@@ -152,6 +158,7 @@ function runFacts(job) {
   return [
     ['Last success', link(job.last_success)],
     ['Last failure', link(job.last_failure)],
+    ['Next run', job.schedule?.next_tick && soon(job, job.schedule.next_tick)],
   ];
 }
 
@@ -162,15 +169,13 @@ function scheduleFacts(job) {
   /** @param {Api.JobSchedule} one */
   const described = (one) =>
     html`${inWords(one)}${conflict && `, on ${keyText(one.host)}`}${one.text.split('; ').map(cron)}`;
-  const soon = (/** @type {string} */ time) => `${at(job, time)} (${until(job, time)})`;
   const isDone = done && Date.parse(done) > Date.parse(ticks?.next_tick ?? job.now);
   return [
     ['Schedule', ticks && described(ticks)],
     ['In conflict with', conflict && described(conflict)],
-    ['Next run', ticks?.next_tick && soon(ticks.next_tick)],
     ['Period', job.period_ms && `${schedule(job)}, in ${zoneText(job.zone)}`],
-    ['Due again', isDone && !job.watched && soon(done)],
-    ['Cooldown', cooldown && !job.watched && `no run starts before ${soon(cooldown)}`],
+    ['Due again', isDone && !job.watched && soon(job, done)],
+    ['Cooldown', cooldown && !job.watched && `no run starts before ${soon(job, cooldown)}`],
   ];
 }
 
@@ -232,10 +237,8 @@ function RecordActions({ of: job, onChanged }) {
   const canReset = Boolean(job.period_ms || job.schedule) || job.state === 'impossible';
   const running = currentRuns(job).length > 0;
   const obstacle = running || job.pause !== undefined;
-  return html`<div class="record-actions">
-    ${canReset && html`<button type="button" class="small" disabled=${running} onClick=${() => setDialog(reset)}>Reset…</button>`}
-    <button type="button" class="small danger" disabled=${obstacle} onClick=${() => setDialog(forget)}>Forget…</button>
+  return html`${canReset && html`<button type="button" disabled=${running} onClick=${() => setDialog(reset)}>Reset…</button>`}
+    <button type="button" class="danger" disabled=${obstacle} onClick=${() => setDialog(forget)}>Forget…</button>
     ${obstacle && html`<small class="muted">Not available while ${running ? 'running' : 'paused'}</small>`}
-    ${dialog && html`<${ActionDialog} ...${dialog} body=${{ key: job.key }} onClose=${() => setDialog(null)} />`}
-  </div>`;
+    ${dialog && html`<${ActionDialog} ...${dialog} body=${{ key: job.key }} onClose=${() => setDialog(null)} />`}`;
 }

@@ -3,13 +3,12 @@ import { html, Badge, Name, Title } from '../ui.js';
 import { duration, keyText } from '../format.js';
 import { ExplainState, JobState, OnlyWatched, headline, setting, words } from '../jobs.js';
 import { JobName } from '../job-label.js';
-import { runsOf } from '../job/findings.js';
-import { Aftermath } from '../job/unusual.js';
+import { OtherStarts } from '../job/unusual.js';
 import { useKeys } from '../keyboard.js';
 import { Output } from '../output.js';
+import { Menu } from '../parts/controls.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
-import { fixedParams } from '../parts/range.js';
 import { Time } from '../parts/time.js';
 import { OutageLink, RunClient, runLink, runText, toneOf } from '../runs.js';
 import { back, currentPage, href, traceLink } from '../state.js';
@@ -20,10 +19,6 @@ import { JobPage } from './job.js';
 
 /** How often the page asks, in milliseconds. */
 const interval = 2000;
-
-/** How much of the history after an old run is searched for its repeat, in ms and in events. */
-const repeatTime = 900000;
-const repeatEvents = 2000;
 
 export function RunPage() {
   const { query } = currentPage();
@@ -47,7 +42,7 @@ export function RunPage() {
   const subtitle = details.data ? html`The run of <${Time} at=${details.data.run.start} />` : 'A run';
   return html`<${Title} title=${`Run of ${keyText(key)}`} head=${head} question=${subtitle}>
       <${StopButton} of=${target} onDone=${reload} />
-      ${job && html`<${PauseButton} of=${job} onDone=${reload} />`}
+      <${Menu}>${job && html`<${PauseButton} of=${job} onDone=${reload} />`}<//>
     </${Title}>
     ${answered(
       details,
@@ -88,20 +83,10 @@ function Verdict({ of: details, job }) {
     </p>
     <${StopNote} of=${run.stopped} pending=${running} watched=${run.watched} />
     ${run.lost_in && html`<p><${OutageLink} of=${run} button /></p>`}
-    ${job && toneOf(run.outcome) === 'bad' && run.end && html`<${AftermathOfRun} of=${run} job=${job} />`}
+    ${toneOf(run.outcome) === 'bad' && html`<${OtherStarts} key=${run.token} job=${details.key} token=${run.token} />`}
     <${Output} of=${details} />
-    ${logs && html`<p><a class="button" href=${logs} target="_blank" rel="noreferrer">Open its logs ↗</a></p>`}
+    ${logs && html`<p><a class="button primary" href=${logs} target="_blank" rel="noreferrer">Open its logs ↗</a></p>`}
   </section>`;
-}
-
-/** @param {{of: Api.JobRun, job: Api.Job}} props */
-function AftermathOfRun({ of: run, job: { key, runs } }) {
-  const start = Date.parse(run.start);
-  const end = start + run.duration_ms;
-  const query = { key, limit: repeatEvents, ...fixedParams(start, end + run.duration_ms + repeatTime) };
-  const isRecorded = runs.some(({ token }) => token === run.token); // then so are the runs after it
-  const events = useApi('/timeline', isRecorded ? null : query, 0).data?.events ?? [];
-  return html`<${Aftermath} of=${run} runs=${runsOf(runs, events)} job=${key} />`;
 }
 
 /** A link can be hours old, so the page also says how the job is doing by now. @param {{of: Api.Job, run: Api.JobRun}} props */
@@ -138,7 +123,7 @@ function historyLink(key, run) {
 /** @param {{of: Api.RunDetails}} props */
 function RunFacts({ of: { key, run, address, waited_ms: waited, trace_id: trace } }) {
   const hold = { key, token: run.watched ? '' : run.token, at: Date.parse(run.start) };
-  const toTrace = trace && html`<a class="mono" href=${traceLink(trace, hold)}>${trace}</a>`;
+  const toTrace = trace && html`<a href=${traceLink(trace, hold)} title=${trace}>Show the trace</a>`;
   /** @type {import('../parts/facts.js').Fact[]} */
   const facts = [
     ['Host', run.host && html`<${Name} of=${run.host} whole />`],
@@ -150,7 +135,7 @@ function RunFacts({ of: { key, run, address, waited_ms: waited, trace_id: trace 
     ['Started', html`<${Time} at=${run.start} />`],
     ['Ended', run.end && html`<${Time} at=${run.end} />`],
     ['Duration', `${duration(run.duration_ms)}${run.end ? '' : ' so far'}`],
-    ['Trace', toTrace || muted('none recorded')],
+    ['Trace', toTrace],
   ];
   return html`<section class="card run-facts">
     <header><h2>This run</h2><a class="more" href=${historyLink(key, run)}>Show it in History</a></header>
