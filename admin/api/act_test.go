@@ -60,6 +60,21 @@ func TestDropWaiter(t *testing.T) {
 	}
 }
 
+func TestADroppedWaiterIsNotRejected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		c, _ := w.session()
+		w.acquire(c, "k", 0)
+		w.acquire(c, "k", time.Minute)
+		queue, _ := w.service.Queue("k", 0, 1)
+		w.service.DropWaiter("k", queue[0].ID)
+		time.Sleep(2 * time.Second)
+		get := func(path string) string { return w.as(access.Admin, http.MethodGet, path, "").Body.String() }
+		wantAll(t, get("/timeline?key=k"), `"kind":"waiter_dropped"`, `"rejected":0`)
+		wantAll(t, get("/contention/requests"), `"rejected":0,"cancelled":1`)
+	})
+}
+
 func TestActionsOnTheNode(t *testing.T) {
 	w := newWorld(t)
 	for _, test := range []struct{ name, body, call string }{

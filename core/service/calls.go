@@ -87,7 +87,7 @@ func (c *calls) isCovered(w *waiter, e *AcquireEvent) bool {
 func (c *calls) invitesResend(e *AcquireEvent) bool {
 	isTemporary := e.Result == AcquireGone || e.Result == AcquireBusy || e.Result == AcquireInterrupted
 	keepsServing := c.role.serves() && !c.role.draining
-	return isTemporary && keepsServing && e.Token == 0 && e.Refused != RefusedDropped
+	return isTemporary && keepsServing && e.Token == 0
 }
 
 // skip passes over an attempt that isn't the end of its call.

@@ -63,6 +63,9 @@ const (
 	AcquireSkipped                   // its job has already succeeded in this period
 	AcquireRejected                  // by a rule, not for load; AcquireEvent.Refused is the reason
 	AcquirePaused                    // instead of AcquireTimedOut while its job is paused
+	AcquireDropped                   // by an admin; its client gets the answer of RefusedDropped
+
+	LastAcquireResult = AcquireDropped
 )
 
 // String returns the result's name in metrics and traces.
@@ -94,6 +97,8 @@ func (r AcquireResult) String() string {
 		return "rejected"
 	case AcquirePaused:
 		return "paused"
+	case AcquireDropped:
+		return "waiter_dropped" // in a stream of events, "dropped" stands for those that were left out
 	}
 	return "none"
 }
@@ -238,6 +243,7 @@ type ReleaseEvent struct {
 	Output     string      // the caller's, of any bytes; it is stored nowhere else
 	Report     lock.Report // the caller's; may be zero
 	By         lock.Holder // the caller; zero for an operator and for an undelivered grant
+	TokenName  string      // of the caller's client token, which names a client that sends no name; may be ""
 	Slots      uint32      // of the grant; 0 if it was exclusive
 	Namespace  *Namespace  // nil if the key is in none
 

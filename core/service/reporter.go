@@ -83,6 +83,8 @@ func eventResult(w *waiter, v verdict) AcquireResult {
 	switch {
 	case v.why.Final():
 		return AcquireRejected
+	case v.why == RefusedDropped:
+		return AcquireDropped
 	case w.attempt == 0:
 		return v.result
 	case v.result == AcquireUnknown, v.why == RefusedDraining, v.why == RefusedNotProposed:
@@ -166,7 +168,7 @@ func (r *reporter) describeRelease(request *tokenRequest, result *lock.Result) *
 		e.Source = r.sources[e.Token]
 	}
 	if request.session != nil {
-		e.By = request.session.holder
+		e.By, e.TokenName = request.session.holder, request.session.identity
 		e.Stateless = request.ext != nil && !request.session.extended
 	}
 	return e

@@ -29,6 +29,8 @@ const (
 	Paused     Kind = "paused"   // its job is paused
 	Rejected   Kind = "rejected" // by a rule, which Text names
 
+	WaiterDropped Kind = "waiter_dropped" // by an admin
+
 	Reclaimed     Kind = "reclaimed"      // a claim that was sent again received its grant
 	Interrupted   Kind = "interrupted"    // an attempt of a claim has ended, but not its wait
 	CooldownEnded Kind = "cooldown_ended" // by an operator

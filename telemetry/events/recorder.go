@@ -152,7 +152,7 @@ func unusual(e *service.AcquireEvent, kind outcome.Kind) bool {
 	case outcome.FailedTry, outcome.JobTry, outcome.Skipped, outcome.Continued:
 		return false
 	case outcome.Granted, outcome.Cancelled, outcome.StoodBy:
-		return e.Waited >= SlowWait
+		return e.Waited >= SlowWait || e.Result == service.AcquireDropped
 	}
 	return true
 }

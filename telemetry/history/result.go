@@ -31,6 +31,7 @@ func (e *Event) result() string {
 // notGranted has the ways in which a request ends without its lock, whether or not that counts as a failure.
 var notGranted = []events.Kind{
 	events.Timeout, events.FailedTries, events.Busy, events.Rejected, "exhausted", "unknown", "cancelled", "disconnected", "skipped", "paused",
+	events.WaiterDropped,
 }
 
 func (q *Query) hasResult(e *Event) bool {

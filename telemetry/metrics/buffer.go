@@ -91,7 +91,7 @@ func (l *Locks) countOutcomes(events []event) {
 	}
 	l.tokens.Add(float64(tokens))
 	l.released.Add(float64(byResult[0]))
-	for result := service.AcquireGranted; result <= service.AcquirePaused; result++ {
+	for result := service.AcquireGranted; result <= service.LastAcquireResult; result++ {
 		if byResult[result] > 0 {
 			l.acquires[result].Add(float64(byResult[result]))
 		}

@@ -18,8 +18,8 @@ type Locks struct {
 	namespaces map[string]*NamespaceCounts // by prefix; guarded by the buffer's lock
 	others     NamespaceCounts             // those of otherKeys; guarded likewise
 
-	acquires [service.AcquirePaused + 1]prometheus.Counter
-	waits    [service.AcquirePaused + 1]prometheus.Observer // nil for results without a wait
+	acquires [service.LastAcquireResult + 1]prometheus.Counter
+	waits    [service.LastAcquireResult + 1]prometheus.Observer // nil for results without a wait
 	depth    prometheus.Histogram
 	tokens   prometheus.Counter
 	refusals [service.RefusedLevel + 1]prometheus.Counter
@@ -83,7 +83,7 @@ func (l *Locks) makeAcquires(f factory) {
 	acquires := f.counters("ticketing_acquires_total",
 		"Total number of lock requests that have ended, by outcome. "+
 			"A request counts once on each leader that it reaches, however often its client polls or retries.", "outcome")
-	for result := service.AcquireGranted; result <= service.AcquirePaused; result++ {
+	for result := service.AcquireGranted; result <= service.LastAcquireResult; result++ {
 		l.acquires[result] = acquires.WithLabelValues(result.String())
 	}
 	l.longWaitsAbandoned = f.counter("ticketing_long_waits_abandoned_total",

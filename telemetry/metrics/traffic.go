@@ -41,7 +41,7 @@ func (d *distribution) metric(desc *prometheus.Desc, label string) prometheus.Me
 
 // trafficCounts has the rate, the errors and the latency of a namespace.
 type trafficCounts struct {
-	acquires                        [service.AcquirePaused + 1]uint64
+	acquires                        [service.LastAcquireResult + 1]uint64
 	failedTries, timeouts, rejected uint64
 	expiries, lost, givenUp         uint64
 	waits, holds                    distribution
@@ -109,7 +109,7 @@ func newTrafficMetrics(c *collector) (m trafficMetrics) {
 }
 
 func (m *trafficMetrics) collect(ch chan<- prometheus.Metric, c *trafficCounts, label string) {
-	for result := service.AcquireGranted; result <= service.AcquirePaused; result++ {
+	for result := service.AcquireGranted; result <= service.LastAcquireResult; result++ {
 		m.acquires(ch, float64(c.acquires[result]), label, result.String())
 	}
 	m.failures(ch, float64(c.failedTries), label, "failed_try")

@@ -18,7 +18,7 @@ const (
 	FailedTry // the lock was taken, and the client didn't want to wait
 	Timeout   // the client waited for as long as it was willing to
 	Rejected  // by a limit or a rule, or because the server couldn't decide it
-	Cancelled // by the client, or by the end of its connection
+	Cancelled // by the client or an admin, or by the end of its connection
 	Skipped   // its job had already succeeded, or was paused
 	JobTry    // a job's try found the lock taken, as is expected on all hosts but one
 	StoodBy   // a standby didn't have to take over

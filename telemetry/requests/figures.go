@@ -15,7 +15,7 @@ type Outcomes struct {
 	FailedTries int64 `json:"failed_tries"`
 	Timeouts    int64 `json:"timeouts"`
 	Rejected    int64 `json:"rejected"`
-	Cancelled   int64 `json:"cancelled"` // by the client, or by the end of its connection
+	Cancelled   int64 `json:"cancelled"` // by the client or an admin, or by the end of its connection
 	Skipped     int64 `json:"skipped"`   // standbys and jobs, which expect not to get the lock
 	Expired     int64 `json:"expired"`   // whether or not the holder came back
 }

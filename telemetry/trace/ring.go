@@ -27,7 +27,7 @@ type Ring struct {
 	mu      sync.Mutex
 	recent  [classes]lastRequests
 	added   uint64
-	slowest [service.AcquirePaused + 1][]request // by result, the slowest first
+	slowest [service.LastAcquireResult + 1][]request // by result, the slowest first
 
 	examples, olderExamples map[string]*request // by key
 }

@@ -37,7 +37,7 @@ const shortestOutage = 1000;
 
 /** The results of an acquire that end its wait without a grant. */
 const refusals = new Set(
-  'timeout cancelled disconnected busy rejected skipped paused redirected unknown exhausted'.split(' '),
+  'timeout cancelled disconnected busy rejected skipped paused redirected unknown exhausted waiter_dropped'.split(' '),
 );
 
 export class Recording {
