@@ -185,7 +185,8 @@ func (s *Server) prepare(c *call, r *request) {
 	} else if r.poll > 0 {
 		r.poll = max(r.poll-c.Delay, time.Millisecond)
 	}
-	r.Wait, r.Waited = max(r.Wait-c.Delay, 0), r.Waited+c.Delay
+	leastWait := min(r.Wait, time.Millisecond) // a delay must not turn a wait into a try
+	r.Wait, r.Waited = max(r.Wait-c.Delay, leastWait), r.Waited+c.Delay
 	if r.Clock != 0 {
 		r.Clock += uint64(c.Delay.Milliseconds())
 	}

@@ -46,10 +46,17 @@ func (t *table) gracePeriod() (causes lock.GraceCause, left time.Duration) {
 	return causes, left
 }
 
+// fullQueues has the messages for an acquire that finds no room to wait.
+var fullQueues = map[Refusal]string{
+	RefusedKeyWaiters: "rejected, because the key's queue is full: try later, or ask an admin to raise max_waiters",
+	RefusedWaiters: "rejected, because the server's queues are full: " +
+		"try later, or ask an admin to raise max_total_waiters",
+}
+
 // busyFields explains a Busy answer.
 func (t *table) busyFields(why Refusal) *wire.Fields {
 	if why != RefusedGracePeriod {
-		return &wire.Fields{Code: why.String()}
+		return &wire.Fields{Code: why.String(), Message: fullQueues[why]}
 	}
 	causes, left := t.gracePeriod()
 	left = max(left.Round(time.Second), time.Second)

@@ -21,6 +21,7 @@ import { DAY, HOUR, MINUTE, SECOND, after, now, within } from './time';
 const FIRST_POLL = 250; // the first answer shows that the node works, and brings the stamp that keeps the place
 const CROWDED_POLL = 10; // replaces it in a burst, so that a call for a held key soon makes room for the next one
 const POLL_GROWTH = 3; // a poll is at most this multiple of the wait so far, because a node can freeze during it
+const MIN_WAIT = 1; // of a late request, which the server would otherwise take for a try
 const MAX_WAIT = 365 * DAY; // of one request
 const TRY_TIMEOUT = 30 * SECOND; // for finding a server with a wait of 0
 const HANDLE_TRY_TIMEOUT = 3 * SECOND; // the same for a handle, whose try usually runs in a request handler
@@ -339,7 +340,9 @@ export class Claim {
     const { client, terms, startedAt } = this.call;
     if (this.#laterWithdrawals) await within(GAP_WAIT, this.#laterWithdrawals, this.lease.signal);
     this.#laterWithdrawals = undefined;
-    const [waited, wait] = [this.#waited(), Math.min(this.#waitLeft(), MAX_WAIT)];
+    const waited = this.#waited();
+    const isTry = terms.wait === 0 || this.#periodLeft() + waited <= 0;
+    const wait = isTry ? 0 : Math.min(Math.max(this.#waitLeft(), MIN_WAIT), MAX_WAIT);
     const useful = this.#stamp && !request.failures ? Math.min(POLL_GROWTH * waited, this.#waitWarning - waited) : 0;
     const poll = Math.min(Math.max(useful, FIRST_POLL), client.poll);
     const fields: Fields = { key: this.key, name: client.name, claim: this.#id, stamp: this.#stamp, ...terms.fields };

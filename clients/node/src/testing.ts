@@ -124,7 +124,8 @@ class FakeServer implements Servers {
     const tomorrow = new Date(Date.now() + DAY).toISOString();
     const pause = key.isPaused && { paused_until: tomorrow, by: 'a test' };
     const period = fields.zone && { period_end: tomorrow }; // so that the real clock ends no wait
-    const isOver = fields.wait === '0ms' || (key.isPaused && fields.skip_paused);
+    const hasNoTime = fields.wait === '0ms' || fields.wait === '1ms';
+    const isOver = hasNoTime || (key.isPaused && fields.skip_paused);
     if (!isOver) return answer('waiting', { ...pause, ...period, stamp: 'fake' }); // a stamp allows long polls
     const held = answer('held', { ...(pause || blockerOf(key)), ...period });
     return { ...held, message: held.message + describeBlocker(held.body) };

@@ -61,7 +61,7 @@ function endingOf(error) {
     const name = Buffer.from(error.holder).toString('hex');
     return `${byClass} ${error.holderCount} ${error.heldFor} x${name} ${error}`;
   }
-  if (byClass === 'lost') return `lost ${error.message}`;
+  if (byClass === 'lost' || byClass === 'unavailable') return `${byClass} ${error.message}`;
   if (byClass === 'period-over' && error.message.includes('no server answered')) return 'period-over unanswered';
   const byName = { TimeoutError: 'failed', AbortError: 'cancelled' }[error.name];
   const codes = { unauthorized: 'unauthorized', dropped: 'dropped', invalid: 'invalid', schedule: 'invalid' };

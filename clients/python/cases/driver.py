@@ -90,7 +90,7 @@ def end_of(error):
     word = next((word for kind, word in ENDS if isinstance(error, kind)), f"error {error!r}")
     if isinstance(error, tl.Held | tl.PeriodOver) and error.holder is not None:
         return f"{word} {error.holder_count} {round(error.held_for * 1000)} x{error.holder.encode().hex()} {error}"
-    return f"{word} {error}" if word == "lost" else word
+    return f"{word} {error}" if word in ("lost", "unavailable") else word
 
 
 class Actor:

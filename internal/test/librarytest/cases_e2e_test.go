@@ -153,6 +153,7 @@ type play struct {
 	route     *route
 	routeFile string
 	revocable *testcluster.Cluster // the server behind $revocable
+	crowded   *testcluster.Cluster // the server behind $short-queue
 	mend      func()
 	periodEnd time.Time
 	calledAt  time.Time // of the latest hold
@@ -235,6 +236,9 @@ func (p *play) expand(text string) string {
 	}
 	if strings.Contains(text, "$revocable") {
 		text = strings.ReplaceAll(text, "$revocable", p.revocableFile())
+	}
+	if strings.Contains(text, "$short-queue") {
+		text = strings.ReplaceAll(text, "$short-queue", p.shortQueueFile())
 	}
 	lastSecond := fmt.Sprint(p.periodEnd.Unix() - 1)
 	text = strings.NewReplacer("@", p.prefix, "$network", p.routeFile, "$last-second", lastSecond, "$block", p.lane.block).Replace(text)

@@ -72,6 +72,10 @@ var runnerSteps = map[string]runnerStep{
 	"loss reason":  (*play).lossReason,
 	"token revoke": silent((*play).revokeToken),
 
+	"queue full":     until((*play).isQueueFull),
+	"queue blamed":   (*play).blamesQueue,
+	"queue failures": until((*play).queueFailures),
+
 	"network cut":   silent(func(p *play, _ string) { p.mend = p.openRoute().cut() }),
 	"network mend":  silent(func(p *play, _ string) { p.mend() }),
 	"network reset": silent((*play).resetNetwork),

@@ -50,7 +50,7 @@ func wordFor(err error, meanings []meaning) string {
 		if !errors.Is(err, m.err) {
 			continue
 		}
-		if m.word == "lost" {
+		if m.word == "lost" || m.word == "unavailable" {
 			return m.word + " " + strings.ReplaceAll(err.Error(), "\n", " ")
 		}
 		return m.word + describeBlocker(err)

@@ -39,6 +39,7 @@ log = logging.getLogger("ticketing_locks")
 FIRST_POLL = 0.25  # the first answer shows that the node works, and brings the stamp that keeps the place
 CROWDED_POLL = 0.01  # replaces it in a burst, so that a call for a held key soon makes room for the next one
 POLL_GROWTH = 3  # a poll is at most this multiple of the wait so far, because a node can freeze during it
+MIN_WAIT = 0.001  # of a late request, which the server would otherwise take for a try
 MAX_WAIT = 365 * DAY  # of one request
 TRY_TIMEOUT = 30  # for finding a server with wait=0
 HANDLE_TRY_TIMEOUT = 3  # the same for a handle
@@ -631,8 +632,8 @@ class Claim(Driver):
 
     def _set_times(self, body: dict[str, Any]) -> float:
         """Prepare the body for an attempt, and return how long the server may keep that."""
-        waited = self._waited()
-        left = min(max(0, self._caller.limit.seconds - waited), MAX_WAIT)
+        waited, limit = self._waited(), self._caller.limit.seconds
+        left = min(max(MIN_WAIT, limit - waited), MAX_WAIT) if limit > 0 else 0
         poll = FIRST_POLL
         if "stamp" in body and not self._acquiring.failures:
             poll = max(min(POLL_GROWTH * waited, self._report_after - waited), FIRST_POLL)

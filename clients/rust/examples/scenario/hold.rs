@@ -48,7 +48,9 @@ pub async fn run(dialog: &mut Dialog, command: &str) {
         Ok(Ok(None)) => "cancelled".into(),
         Ok(Err(_)) => "failed".into(),
         Err(err) => match WORDS.iter().find(|(kind, _)| err.is(*kind)) {
-            Some((ErrorKind::Lost, word)) => format!("{word} {}", err.to_string().replace('\n', " ")),
+            Some((ErrorKind::Lost | ErrorKind::Timeout, word)) => {
+                format!("{word} {}", err.to_string().replace('\n', " "))
+            }
             Some((_, word)) => format!("{word}{}", describe_blocker(&err)),
             None => format!("error {err}"),
         },

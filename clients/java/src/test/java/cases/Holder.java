@@ -220,7 +220,7 @@ final class Holder {
                 case "nested", "dropped", "unauthorized", "invalid", "unconfirmed" -> e.code();
                 case "period_over" -> "period-over"
                         + e.blocker().map(held -> describeBlocker(held, e.getMessage())).orElse("");
-                case "unreachable", "unknown", "no_leader" -> "unavailable " + Driver.error(e);
+                case "unreachable", "unknown", "no_leader", "busy" -> "unavailable " + Driver.error(e);
                 case "not_recorded" -> "unconfirmed";
                 default -> Driver.error(e);
             };

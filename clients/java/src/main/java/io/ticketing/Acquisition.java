@@ -28,6 +28,8 @@ final class Acquisition {
     private static final Duration GRACE = Duration.ofSeconds(3);
     /** The part of the grace that is left for late timers and for the return. */
     private static final Duration GRACE_MARGIN = Duration.ofMillis(200);
+    /** The wait of a late attempt, which the server would otherwise take for a try. */
+    private static final Duration MIN_WAIT = Duration.ofMillis(1);
     private static final Duration RENEWAL_CHECK = Duration.ofMillis(50);
 
     private final Locks locks;
@@ -35,6 +37,7 @@ final class Acquisition {
     private final Owner owner = new Owner();
     private final Source source;
     private final Limits limits;
+    private final boolean isTry;
     private final Consumer<Duration> onCooldown;
     private final Consumer<Blocker> onHeld;
     /** The tokens of the locks that can't end before this call does. */
@@ -130,6 +133,7 @@ final class Acquisition {
         this.locks = locks;
         this.terms = terms;
         this.limits = limits;
+        isTry = limits.waitTime().isZero() || untilYield().isZero();
         this.onCooldown = onCooldown;
         this.onHeld = onHeld;
         source = new Source(origin == null ? owner : origin);
@@ -265,7 +269,7 @@ final class Acquisition {
         }
         boolean maySend = enterThrottle(first, limits.forThrottle());
         if (maySend) {
-            claims.tryInOrder(first, keys.subList(1, keys.size()), tokens, waitLeft(), limits.forAttempt(false));
+            claims.tryInOrder(first, keys.subList(1, keys.size()), tokens, waitToSend(), limits.forAttempt(false));
         }
     }
 
@@ -409,9 +413,13 @@ final class Acquisition {
 
     private Attempt send(Claim claim, Duration poll, Deadline yieldEnd) throws InterruptedException {
         Duration limit = Deadline.min(limits.forAttempt(claim.attempts.hadSilence()), yieldEnd.left());
-        Answer answer = claim.attempt(waitLeft(), poll, limit);
+        Answer answer = claim.attempt(waitToSend(), poll, limit);
         boolean wasCutShort = answer.kind() == Answer.Kind.SILENCE && limit.compareTo(SHORT_ATTEMPT) < 0;
         return new Attempt(answer, wasCutShort);
+    }
+
+    private Duration waitToSend() {
+        return isTry ? Duration.ZERO : Deadline.max(waitLeft(), MIN_WAIT);
     }
 
     private Duration waitLeft() {
