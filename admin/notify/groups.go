@@ -3,6 +3,8 @@ package notify
 import (
 	"cmp"
 	"slices"
+	"sort"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -88,10 +90,60 @@ func (f *finder) ofGroup(s subject, t *jobs.IncidentGroup) {
 		return
 	}
 
+	if open == nil && !f.pages {
+		for _, member := range t.Jobs {
+			f.foldIntoGroup(subject{topicJob, jobs.Label(member.Key)}, t.ID)
+		}
+	}
 	isDue := open == nil || open.Stale || f.needsUpdate(&open.Last, t)
 	if isDue {
 		f.report(s, opens, routeOf(j.Status), func() event { return groupEvent(t, f.view) })
 	}
+}
+
+// recountGroups lets the events that have waited in the outbox describe their groups as they are now.
+func (f *finder) recountGroups() {
+	byID := sync.OnceValue(func() map[string]*jobs.IncidentGroup {
+		all := map[string]*jobs.IncidentGroup{}
+		for _, t := range jobs.IncidentGroups(f.view.jobs) {
+			all[t.ID] = t
+		}
+		return all
+	})
+	for i := range f.Outbox.Waiting {
+		e := &f.Outbox.Waiting[i]
+		open := f.Open[e.Subject.String()]
+		isLatest := e.Members > 0 && e.Phase == opens && open != nil && open.Last.Time.Equal(e.Time)
+		if !isLatest {
+			continue
+		}
+		t := byID()[e.Group]
+		if t == nil || t.Kind == jobs.OneJob || digestOf(t) == e.Digest {
+			continue
+		}
+		current := f.complete(groupEvent(t, f.view), e.Subject, opens, maxJobText)
+		current.Bulk = e.Bulk
+		f.record(&current, true)
+		*e = current
+	}
+}
+
+// foldIntoGroup turns a chat's event about a job into a single if it still waits when the job joins a group.
+// Otherwise, one message would name the job twice.
+func (f *finder) foldIntoGroup(s subject, group string) {
+	waiting := f.Outbox.Waiting
+	at := slices.IndexFunc(waiting, func(e event) bool { return e.Subject == s })
+	isOnly := at >= 0 && !slices.ContainsFunc(waiting[at+1:], func(e event) bool { return e.Subject == s })
+	if !isOnly || waiting[at].Phase != opens || !f.hasRoom(route{single: true}, false) {
+		return
+	}
+	e := waiting[at]
+	e.Group = group
+	place := sort.Search(len(f.Outbox.Singles), func(i int) bool { return f.Outbox.Singles[i].Time.After(e.Time) })
+	f.Outbox.Singles = slices.Insert(f.Outbox.Singles, place, e)
+	f.Outbox.Waiting = slices.Delete(waiting, at, at+1)
+	f.queued[e.lane()]--
+	f.changed = true
 }
 
 // follow lets a problem name its group, and a job that is still in it. That job later says why the group is gone.

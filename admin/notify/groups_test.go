@@ -578,3 +578,58 @@ func TestAChatDoesNotCallAFailingJobRecovered(t *testing.T) {
 		c.wantPosts(each("; no incident was opened, because another run has succeeded (on db-1"), nil)
 	})
 }
+
+func TestAGroupsMessageCountsTheHostsThatAreKnownWhenItIsSent(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		line := cronLine{"sync", "@daily", day}
+		f.report(line, lock.Succeeded, "web-5")
+		f.report(cronLine{"other", "@daily", day}, lock.Failed, "db") // the chat's next message must wait for its turn
+		f.pass(5 * time.Second)
+		for _, machine := range webMachines(0, 4) {
+			f.report(line, lock.Failed, machine)
+			f.pass(2 * time.Second)
+		}
+		f.until(5)
+
+		if len(f.messages) != 2 || strings.Count(f.messages[1].Text, "sync@web-0") > 1 {
+			t.Fatalf("got %+v, want a second message that names no job twice", f.messages)
+		}
+		f.messages = f.messages[1:]
+		events := f.wantMessages(1, "fails on 4 of 5 hosts")
+		if countKind(events, kindFailed) != 4 {
+			t.Errorf("programs got %+v", events)
+		}
+		f.report(line, lock.Succeeded, webMachines(0, 4)...)
+		f.pass(time.Minute)
+		f.wantMessages(1, "the last alert was: \"sync\" fails on 4 of 5 hosts")
+	})
+}
+
+func TestAHostThatRunsOtherJobsIsNotSilent(t *testing.T) {
+	other := cronLine{"poll", "* * * * *", time.Minute}
+	for name, work := range map[string]func(f *fleet){
+		"a job with the lock": func(f *fleet) { runLocked(f.fleet, other, "web-1", lock.Succeeded) },
+		"a watched job that hosts share": func(f *fleet) {
+			for _, machine := range []string{"web-1", "web-2"} {
+				cmd := other.cloneResult("", machine, time.Now(), lock.Succeeded)
+				cmd.Key, cmd.Notice.Watch = other.name, cmd.Notice.Watch+uint64(machine[4])<<41
+				applyNow(f.fleet, cmd)
+			}
+		},
+	} {
+		withFleet(t, func(f *fleet) {
+			f.report(tenMinutely("report"), lock.Succeeded, "web-1", "web-9")
+			for minute := 1; minute < 30; minute++ {
+				f.until(minute)
+				work(f)
+			}
+			var texts string
+			for _, m := range f.messages {
+				texts += m.Text
+			}
+			if strings.Contains(texts, "web-1 was last heard") || !strings.Contains(texts, "web-9 was last heard") {
+				t.Errorf("%s: only web-9 is silent, but got:\n%s", name, texts)
+			}
+		})
+	}
+}

@@ -239,6 +239,7 @@ func (s *sender) sealIfDue(j *journal, v *view) {
 	var counts jobs.Counts
 	if s.leads {
 		counts = v.counts(s.target.Namespaces)
+		newFinder(j, v, s.format.pages, &s.events).recountGroups()
 	}
 	box.seal(s.format.batchSize, counts)
 	j.changed = true

@@ -44,12 +44,35 @@ func heardTimesOf(list []*Status) heardTimes {
 		return nil
 	}
 	for _, s := range list {
-		last := heard[s.machineID()]
-		if last != 0 {
-			heard[s.machineID()] = max(last, s.Heard)
-		}
+		heard.add(s)
 	}
 	return heard
+}
+
+// add raises the known times of a job's machines. A job with the lock, or one that machines share, has no site,
+// but its record says which machine has sent what.
+func (h heardTimes) add(s *Status) {
+	raise := func(machine string, at time.Duration) {
+		id := machineID{s.Prefix, machine}
+		if h[id] != 0 {
+			h[id] = max(h[id], at)
+		}
+	}
+	if s.Machine != "" {
+		raise(s.Machine, s.Heard)
+		return
+	}
+	for _, a := range s.Askers {
+		raise(a.Host, a.At)
+	}
+	for _, d := range s.Declarations {
+		raise(d.Host, d.At)
+	}
+	for _, r := range []*lock.Run{&s.LastSuccess, &s.LastFailure} {
+		if r.Ending != lock.Lost && r.Ending != lock.Revoked {
+			raise(lock.Holder{Name: r.Holder}.Host(), r.End)
+		}
+	}
 }
 
 func (s *Status) isUnheard() bool { return s.Machine != "" && s.Incident != nil && s.Incident.Unheard }
