@@ -200,7 +200,8 @@ type SettingsConfig struct {
 	// TestReceivers sends a test notification to a receiver, or to all for "". Its error is an *answer.Problem.
 	TestReceivers func(ctx context.Context, name string) ([]apitypes.ReceiverTest, error)
 	// Notified returns what a receiver of the webhook knows, or nil unless its version is greater than after.
-	Notified func(receiver string, after int64) json.RawMessage
+	// With wasTested, a failed message is sent again at once.
+	Notified func(receiver string, after int64, wasTested bool) json.RawMessage
 	// Generator renders bundles. It is nil if the server can't.
 	Generator Generator `api:"optional"`
 	// Editor carries out changes from the console. It is nil if the server can't.

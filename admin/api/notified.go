@@ -15,7 +15,7 @@ func (a *configRoutes) notified(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return badRequest("after must be the version of an earlier answer")
 	}
-	ledger := a.Notified(query.Get("receiver"), after)
+	ledger := a.Notified(query.Get("receiver"), after, query.Has("tested"))
 	answer.JSON(w, ledger)
 	return nil
 }

@@ -19,7 +19,7 @@ func (s *sender) copyFromAll(ctx context.Context, v *view) {
 	var asking sync.WaitGroup
 	for i, m := range v.members {
 		if m.ID != v.state.ID {
-			asking.Go(func() { answers[i] = s.fetch(ctx, m.Member, version) })
+			asking.Go(func() { answers[i] = s.fetch(ctx, m.Member, version, false) })
 		}
 	}
 	asking.Wait()
@@ -29,10 +29,13 @@ func (s *sender) copyFromAll(ctx context.Context, v *view) {
 }
 
 // fetch returns another node's ledger if its version is greater than after, or else nil.
-func (s *sender) fetch(ctx context.Context, from replica.Member, after int64) *ledger {
+func (s *sender) fetch(ctx context.Context, from replica.Member, after int64, wasTested bool) *ledger {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	query := url.Values{"receiver": {s.name}, "after": {strconv.FormatInt(after, 10)}}
+	if wasTested {
+		query.Set("tested", "1")
+	}
 	var l *ledger
 	if err := s.Ask(ctx, from, "/notified", query, &l); err != nil {
 		s.Logger.Debug("cannot copy from another node what the webhook has posted", "node", from.ID, "error", err)

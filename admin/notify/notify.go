@@ -155,11 +155,13 @@ func (n *Notifier) currentSenders() map[string]*sender {
 }
 
 // Ledger returns a receiver's ledger for another node, or nil unless its version is greater than after.
-func (n *Notifier) Ledger(receiver string, after int64) json.RawMessage {
+// wasTested says that the receiver has just accepted a test from that node.
+func (n *Notifier) Ledger(receiver string, after int64, wasTested bool) json.RawMessage {
 	s := n.currentSenders()[receiver]
 	if s == nil {
 		return nil
 	}
+	s.tested.CompareAndSwap(false, wasTested)
 	published := s.published.Load()
 	if published == nil || published.version <= after {
 		return nil

@@ -25,7 +25,7 @@ func TestEachProblemOfAJobIsPostedOnce(t *testing.T) {
 		w.run("a", lock.Lost)
 		w.want(aWhile)
 		w.run("a", lock.Succeeded).Overdue = time.Hour
-		w.want(2*time.Hour, "has recovered: succeeded", "is overdue: no success for more than 1h")
+		w.want(2*time.Hour, "has recovered: succeeded", "is overdue: no success for more than 1 h")
 		w.run("b", lock.Failed)
 		w.run("b", lock.Succeeded)
 		w.want(time.Minute, "it has recovered since")
@@ -93,7 +93,7 @@ func TestARetryThatHangsIsAProblemOfItsOwn(t *testing.T) {
 		w.run("a", lock.Failed)
 		w.want(time.Minute, `job "a": failed`)
 		w.edit("a").Running = w.newRun()
-		m := w.want(aWhile, `job "a" is slow: still running for 5m`)[0]
+		m := w.want(aWhile, `job "a" is slow: still running for 5 min`)[0]
 		if !strings.Contains(m.Text, "--warn-after") {
 			t.Errorf("the message suggests no --warn-after: %s", m.Text)
 		}
@@ -407,4 +407,32 @@ func TestATestRightAfterAChangeIsListedUntilTheAddressChanges(t *testing.T) {
 			t.Errorf("got %+v for a new address", last)
 		}
 	})
+}
+
+func TestASuccessfulTestOnAnyNodeRetriesAtOnce(t *testing.T) {
+	for _, node := range []string{"a", "b"} {
+		withChat(t, func(w *world) {
+			w.start("b")
+			try := func() {
+				n := w.nodes[node]
+				w.mu.Unlock()
+				n.Try(w.t.Context(), w, "chat")
+				w.mu.Lock()
+			}
+			w.status["chat"] = http.StatusInternalServerError
+			w.run("backup", lock.Failed)
+			w.during(3 * time.Minute) // the next attempt is minutes away
+			try()
+			if w.during(3 * time.Second); len(w.requests) > 0 {
+				t.Errorf("node %s: a failed test has caused %d requests", node, len(w.requests))
+			}
+
+			w.status["chat"] = http.StatusOK
+			try()
+			w.want(3*time.Second, "backup")
+			if err := w.nodes["a"].LastError(); err != nil {
+				t.Errorf("node %s: the receiver still fails: %v", node, err)
+			}
+		})
+	}
 }

@@ -25,6 +25,7 @@ type sender struct {
 	stop      context.CancelFunc
 	last      lastFailure
 	events    eventCounts
+	tested    atomic.Bool // the receiver has accepted a test since the last step
 	published atomic.Pointer[snapshot]
 	// blockedSince is the time since which the receiver has accepted none of its waiting events, or nil.
 	blockedSince atomic.Pointer[time.Time]
@@ -108,7 +109,11 @@ func (s *sender) run(ctx context.Context) {
 func (s *sender) step(ctx context.Context, v *view) {
 	at := slices.IndexFunc(v.Receivers, func(t config.Target) bool { return t.Name == s.name })
 	s.retarget(v.Receivers[at])
-	s.followLeadership(ctx, v)
+	wasTested := s.tested.Swap(false)
+	if wasTested {
+		s.own.retryAt, s.cluster.retryAt, s.notes.retryAt, s.quietUntil = v.now, v.now, v.now, v.now
+	}
+	s.followLeadership(ctx, v, wasTested)
 	s.identify(v)
 	s.find(v)
 
@@ -164,8 +169,8 @@ func addressOf(t config.Target) string {
 	return shortHash(t.URL + "\n" + t.RoutingKey + strings.Join(t.To, ","))
 }
 
-// followLeadership keeps the cluster's ledger as new as possible.
-func (s *sender) followLeadership(ctx context.Context, v *view) {
+// followLeadership keeps the cluster's ledger as new as possible, and tells the leader of a successful test.
+func (s *sender) followLeadership(ctx context.Context, v *view, wasTested bool) {
 	if v.leads != s.leads {
 		s.cluster.restart()
 		s.notes = noteDelivery{deferred: s.notes.deferred}
@@ -176,7 +181,7 @@ func (s *sender) followLeadership(ctx context.Context, v *view) {
 		s.copyFromAll(ctx, v)
 		s.cluster.separateNotes()
 	case v.follows():
-		s.adopt(s.fetch(ctx, v.state.Leader, s.cluster.Version))
+		s.adopt(s.fetch(ctx, v.state.Leader, s.cluster.Version, wasTested))
 	}
 	s.leads = v.leads
 	s.hadLeader = s.hadLeader || v.leads || v.follows()

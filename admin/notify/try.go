@@ -42,6 +42,7 @@ func Try(ctx context.Context, transport http.RoundTripper, s Settings, name stri
 }
 
 // Try is the function Try with the current settings. The list of receivers then shows each result as the last delivery.
+// A receiver that accepts the test gets its failed message again at once.
 func (n *Notifier) Try(ctx context.Context, transport http.RoundTripper, name string) ([]apitypes.ReceiverTest, error) {
 	settings := n.Settings()
 	results, err := Try(ctx, transport, settings, name)
@@ -53,6 +54,9 @@ func (n *Notifier) Try(ctx context.Context, transport http.RoundTripper, name st
 		}
 		at := slices.IndexFunc(settings.Receivers, func(t config.Target) bool { return t.Name == result.Receiver })
 		n.tests.Store(result.Receiver, lastTest{addressOf(settings.Receivers[at]), delivery})
+		if s := n.currentSenders()[result.Receiver]; s != nil && result.Error == "" {
+			s.tested.Store(true)
+		}
 	}
 	return results, err
 }

@@ -216,7 +216,7 @@ func (w *world) ask(_ context.Context, to replica.Member, _ string, query url.Va
 		return errors.New("connection refused")
 	}
 	after, _ := strconv.ParseInt(query.Get("after"), 10, 64)
-	return json.Unmarshal(encode(n.Ledger(query.Get("receiver"), after)), into)
+	return json.Unmarshal(encode(n.Ledger(query.Get("receiver"), after, query.Has("tested"))), into)
 }
 
 func (w *world) Write(p []byte) (int, error) {

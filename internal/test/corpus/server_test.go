@@ -173,7 +173,7 @@ func (m *member) apiConfig(jobBoard *board.Board, keys *table.Table, log *audit.
 			Inventory:     func() inventory.Inventory { return inventory.Inventory{} },
 			Operator:      func(context.Context) []*x509.Certificate { return nil },
 			TestReceivers: func(context.Context, string) ([]apitypes.ReceiverTest, error) { return nil, nil },
-			Notified:      func(string, int64) json.RawMessage { return nil },
+			Notified:      func(string, int64, bool) json.RawMessage { return nil },
 		},
 		StatusConfig: api.StatusConfig{
 			ClusterName: none, ConsoleURL: none, ExportFailure: none,
