@@ -35,6 +35,8 @@ const (
 
 	// leaderLook is the interval of checks whether the leader has changed. The feeds of a deposed one end by then.
 	leaderLook = 500 * time.Millisecond
+	// lastAnswerTime is how long a deposed leader may still take to answer a read.
+	lastAnswerTime = time.Second
 )
 
 // A User is the user of a request.
@@ -165,7 +167,7 @@ type route struct {
 
 func (r *route) isTo(p replica.Member) bool { return r.leader.ID == p.ID && r.leader.Raft == p.Raft }
 
-// retire ends the feeds of a route, but lets other requests finish. For example, the old leader
+// retire ends the feeds and reads of a route, but lets actions finish. For example, the old leader
 // still has to answer a transfer of leadership.
 func (r *route) retire() {
 	r.end()

@@ -129,13 +129,22 @@ func (f *Forwarder) begin(r *http.Request, k kind, who User) (leave func(), prob
 	}, nil
 }
 
+var errDeposed = errors.New("it is no longer the leader")
+
 // bounded returns the context of a forwarded request. It ends with the Forwarder, and for an ordinary
-// request after answerTime. For a feed, it ends with the user's session and after a change of leader.
+// request after answerTime. For a feed, it ends with the user's session and after a change of leader. A read ends soon
+// after such a change, because the old leader may hang. An action needs a new stream, which such a node doesn't accept.
 func (f *Forwarder) bounded(r *http.Request, k kind, to *route) (context.Context, context.CancelFunc) {
 	if k == ordinary {
-		ctx, cancel := context.WithTimeout(r.Context(), answerTime)
+		ctx, abandon := context.WithCancelCause(r.Context())
+		ctx, cancel := context.WithTimeout(ctx, answerTime)
 		forget := context.AfterFunc(f.ctx, cancel)
-		return ctx, func() { forget(); cancel() }
+		forgetRoute := context.AfterFunc(to.ctx, func() {
+			if !changes(r) {
+				time.AfterFunc(lastAnswerTime, func() { abandon(errDeposed) })
+			}
+		})
+		return ctx, func() { forget(); forgetRoute(); cancel(); abandon(nil) }
 	}
 	ctx, cancel := context.WithCancel(r.Context())
 	if k == snapshot {

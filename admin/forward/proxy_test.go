@@ -552,3 +552,21 @@ func TestCloseAbortsRequests(t *testing.T) {
 		}
 	})
 }
+
+func TestAReadDoesNotWaitForADeposedLeader(t *testing.T) {
+	for _, next := range []string{"n3", "n2", ""} {
+		synctest.Test(t, func(t *testing.T) {
+			c := cluster(t, "n1", "n2", "n3")
+			c["n1"].extra = func(_ http.ResponseWriter, r *http.Request) {
+				c["n2"].follow(next)
+				<-r.Context().Done()
+			}
+			start := time.Now()
+			a := c["n2"].ask("GET", "/api/v1/x/hangs", nil)
+			took, message := time.Since(start), a.problem(t).Message
+			if a.status != 503 || took > leaderLook+lastAnswerTime || !strings.Contains(message, "no longer the leader") {
+				t.Errorf("with the new leader %q: got %d %q after %v", next, a.status, message, took)
+			}
+		})
+	}
+}
