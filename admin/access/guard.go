@@ -23,6 +23,8 @@ const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; 
 // the response to a failed handshake, and send no Origin with an ordinary GET.
 const probeHeader = "Ticketing-Origin"
 
+const wrongToken, wrongTokenHint = "invalid or expired admin token", "Check the token, or ask an admin for a new one."
+
 const proxyHint = "A reverse proxy must pass the Host header unchanged. In nginx: proxy_set_header Host $http_host;"
 
 // Handler authenticates requests. It rejects unknown host names, requests from other websites, and
@@ -161,10 +163,12 @@ func Require(role Role, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 		case user.Role == None:
 			w.Header().Set("WWW-Authenticate", "Bearer")
-			answer.Refuse(w, &answer.Problem{
-				Status: http.StatusUnauthorized, Code: answer.Unauthenticated,
-				Message: "not signed in", Hint: "Sign in, or send an admin token as a bearer token.",
-			})
+			p := answer.Problem{Status: http.StatusUnauthorized, Code: answer.Unauthenticated}
+			p.Message, p.Hint = "not signed in", "Sign in, or send an admin token as a bearer token."
+			if _, hasToken := bearer(r); hasToken {
+				p.Message, p.Hint = wrongToken, wrongTokenHint
+			}
+			answer.Refuse(w, &p)
 		default:
 			answer.Refuse(w, &answer.Problem{
 				Status: http.StatusForbidden, Code: answer.Forbidden,

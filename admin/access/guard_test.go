@@ -146,3 +146,11 @@ func TestInvalidSignIns(t *testing.T) {
 		}
 	}
 }
+
+func TestAWrongTokenIsNotAMissingSignIn(t *testing.T) {
+	w := newTestServer(t, Config{})
+	wrong, missing := w.ask("GET", "/who", "", withToken("tka_x")).Body.String(), w.ask("GET", "/who", "").Body.String()
+	if !strings.Contains(wrong, "invalid or expired admin token") || !strings.Contains(missing, "not signed in") {
+		t.Errorf("got %s for a wrong token, and %s without one", wrong, missing)
+	}
+}

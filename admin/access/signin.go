@@ -120,7 +120,7 @@ func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		a.log.Warn("console sign-in failed", "remote", address)
-		message, hint := "invalid or expired admin token", "Check the token, or ask an administrator for a new one."
+		message, hint := wrongToken, wrongTokenHint
 		if a.takesOnlyCodes() {
 			message, hint = "invalid or expired sign-in code", "Enter the code that the screen shows now."
 		}
