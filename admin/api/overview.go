@@ -108,7 +108,7 @@ func (a *statusRoutes) overview(w http.ResponseWriter, r *http.Request) error {
 		f.LongestWaits = append(f.LongestWaits, apitypes.LongWait{Key: l.Key, Waiter: a.locks.waiterOf(&l.Waiter)})
 	}
 	for _, k := range a.Locks.LongestHeld(longestRows) {
-		f.LongestHeld = append(f.LongestHeld, table.FormOf(&k))
+		f.LongestHeld = append(f.LongestHeld, a.reader.formOf(&k))
 	}
 	present := a.collectPresent(&f.Stats, collected, health, all)
 	f.Attention = diagnosis.AttentionOf(present, scope.Scope{}, "Nothing is wrong.")

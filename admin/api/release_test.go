@@ -8,7 +8,10 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
 func TestAReleaseSucceedsOnlyOnceTheGrantIsGone(t *testing.T) {
@@ -54,6 +57,49 @@ func TestReleaseAllSaysWhenOnlyAConnectionIdentifiesTheHolder(t *testing.T) {
 			if strings.Contains(got, `"by_client_token":true`) != want {
 				t.Errorf("client %s: got %s, want by_client_token to be %t", client, got, want)
 			}
+		}
+	})
+}
+
+func TestAKeyShowsAWaitingReleaseAndWhenItWasAbandoned(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		c, _ := w.session()
+		w.acquire(c, "k", 0)
+		var before, waiting, after apitypes.KeyDetails
+		w.get("/key?key=k", &before)
+		w.act("force-release", `{"key":"k","token":"100","reason":"why"}`)
+		time.Sleep(time.Second)
+		w.get("/key?key=k", &waiting)
+
+		next := newWorld(t) // it has the grant and the history, but not the release
+		c, _ = next.session()
+		next.acquire(c, "k", 0)
+		next.api.Memory.History = w.stores.History
+		now := time.Now()
+		w.stores.History.Served(history.Term{Node: "b", From: units.UnixMicros(now), Until: units.UnixMicros(now)})
+		next.get("/key?key=k", &after)
+
+		if before.Row.Releasing || !waiting.Row.Releasing || !waiting.Holders[0].Releasing || after.Row.Releasing {
+			t.Errorf("got %+v, then %+v, and then %+v", before.Row, waiting.Row, after.Row)
+		}
+		if waiting.Row.ReleaseAbandoned != 0 || after.Row.ReleaseAbandoned != now.UnixMilli() {
+			t.Errorf("abandoned at %d, and then at %d", waiting.Row.ReleaseAbandoned, after.Row.ReleaseAbandoned)
+		}
+	})
+}
+
+func TestAGrantAgesDuringAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ago := func(d time.Duration) units.Micros { return units.UnixMicros(time.Now().Add(-d)) }
+		w := newWorldOf(t, 1<<20, uint64(ago(6*time.Second)), func() bool { return true })
+		w.api.Table.Age = w.stores.History.RealAge
+		w.stores.History.Served(history.Term{From: ago(time.Hour), Until: ago(6 * time.Second)})
+		w.stores.History.Served(history.Term{From: ago(0), Until: ago(0)})
+		c, _ := w.session()
+		w.acquire(c, "k", 0) // the table's clock has stood still since its token was issued
+		for _, path := range []string{"/key?key=k", "/keys", "/overview"} {
+			wantAll(t, w.as(access.Admin, http.MethodGet, path, "").Body.String(), `"held_for_ms":6000`)
 		}
 	})
 }

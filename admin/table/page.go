@@ -98,7 +98,7 @@ func (t *Table) HeldBy(matches func(lock.Holder) bool, limit int) Page {
 			grants, _ := shared.Holders(r.Key, 0, r.Holders)
 			for i := range grants {
 				if matches(grants[i].Holder) {
-					own := rowOf(&grants[i], p.Now)
+					own := t.agedRowOf(&grants[i], p.Now)
 					own.Waiters, own.Waiting, own.InProgress = r.Waiters, r.Waiting, r.InProgress
 					p.Rows = append(p.Rows, own)
 				}

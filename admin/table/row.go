@@ -86,6 +86,10 @@ type Form struct {
 	Stoppable bool       `json:"stoppable,omitempty"`
 	Stop      *jobs.Stop `json:"stop,omitempty"`
 	Paused    bool       `json:"paused,omitempty"`
+
+	// Only in a key's details: a forced release waits for the holder, or did so until a Unix time.
+	Releasing        bool  `json:"releasing,omitempty"`
+	ReleaseAbandoned int64 `json:"release_abandoned_ms,omitempty"`
 }
 
 // Form returns the row at a time of the table's clock. The browser can compute the original times

@@ -38,6 +38,9 @@ var _ SharedLocks = (*service.Service)(nil)
 
 // Table is a copy of all active keys. Its methods are safe for concurrent use.
 type Table struct {
+	// Age corrects the age of a grant, as in history.Store.RealAge. It may be nil. Set it before the first use.
+	Age func(token uint64, age time.Duration) time.Duration
+
 	locks Locks
 	start time.Time
 
@@ -167,11 +170,19 @@ func (t *Table) updateAll(now int64) {
 	}
 }
 
+func (t *Table) agedRowOf(k *service.Key, now int64) *Row {
+	r := rowOf(k, now)
+	if k.Held && t.Age != nil {
+		r.Granted = now - ms(t.Age(k.Token, k.HeldFor))
+	}
+	return r
+}
+
 func (t *Table) updateKey(k *service.Key, now int64) {
 	before := t.rows[k.Key]
 	var after *Row
 	if k.Active() {
-		after = rowOf(k, now)
+		after = t.agedRowOf(k, now)
 		if before != nil && *before == *after {
 			return
 		}

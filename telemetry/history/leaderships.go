@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
@@ -15,6 +16,26 @@ func (s *Store) Terms() []Term {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.leaderships)
+}
+
+// AbandonedReleases returns the Unix times at which a restart or a failover ended the waits of a key's forced releases,
+// by fencing token. Only a leader knows which releases wait, so the next one renews those grants again.
+func (s *Store) AbandonedReleases(key string) map[string]units.Millis {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ends := map[string]units.Millis{}
+	for _, e := range s.log.events[failureRoom] {
+		if e.Key != key || e.Kind != events.Action {
+			continue
+		}
+		action := e.Operator.Complete(e.Text)
+		next := slices.IndexFunc(s.leaderships, func(t Term) bool { return t.From > e.At })
+		if action.Action == "force-release" && action.Outcome == "pending" && next >= 0 {
+			token := strings.TrimPrefix(action.Target, "token ")
+			ends[token] = max(ends[token], s.leaderships[next].From.Millis())
+		}
+	}
+	return ends
 }
 
 // explainLeaders adds the reason to the events of leaders that took over because of a slow disk. Only the previous leader knows

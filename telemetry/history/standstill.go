@@ -67,8 +67,16 @@ func (s *Store) withRealStarts(current []Holding) []Holding {
 	return list
 }
 
-// RealStart returns when a current grant began, as a Unix time. Its age lacks the times in which no node served.
+// RealStart returns when a current grant began, as a Unix time.
 func (s *Store) RealStart(token uint64, age time.Duration) units.Micros {
-	current := Holding{Holder: Holder{Token: token}, Granted: units.UnixMicros(time.Now().Add(-age))}
-	return s.withRealStarts([]Holding{current})[0].Granted
+	return units.UnixMicros(time.Now().Add(-s.RealAge(token, age)))
+}
+
+// RealAge adds the times in which no node served to the age of a current grant.
+func (s *Store) RealAge(token uint64, age time.Duration) time.Duration {
+	now := time.Now()
+	start := units.UnixMicros(now.Add(-age))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return age + time.Duration(start-s.realStart(token, start, units.UnixMicros(now)))*time.Microsecond
 }

@@ -157,6 +157,7 @@ func (c *console) openAudit(cfg *config.Config, env func(string) (string, bool))
 func (c *console) build(i *Instance) (err error) {
 	n := i.node
 	c.table = table.New(n.Service())
+	c.table.Age = i.stores.History.RealAge
 	c.charts = charts.New(func() charts.Sample { return sampleOf(i.telemetry, n) })
 	counted := newClusterTotals(i.ownTotals)
 	memory := share.Memory{History: i.stores.History, Charts: c.charts, Tables: i.stores.Tables(), Totals: counted}
