@@ -65,9 +65,9 @@ func TestManageAnAppliance(t *testing.T) {
 	b.expects("409", "502", "503", "WebSocket")
 	b.signIn(c.Nodes[0], c.tokens["admin"])
 	b.to("/deploy")
-	b.await(`document.querySelector('[name=target]')?.value === 'appliance' && !document.querySelector('[name$=_port]')`)
+	b.await(`document.querySelector('[name=target]:checked')?.value === 'appliance' && !document.querySelector('[name$=_port]')`)
 	b.await(`document.querySelector('[name=console_changes]').checked`)
-	b.awaitText("This page creates a new cluster.")
+	b.awaitText("Your current cluster won’t change.")
 	b.to("/cluster")
 	b.awaitText("Appliance of node n1")
 	b.awaitText("friday")
@@ -137,5 +137,5 @@ func TestATrialShowsItsClientTokenAndLeadsToTheDeployPage(t *testing.T) {
 	b.awaitText("TICKETING_TOKEN=" + strings.Fields(string(line))[1] + " ticketing run")
 	b.accessible(t, loadAxe(t), themes[0])
 	b.do(evaluate(`document.querySelector('.banner.trial a').click()`))
-	b.await(`document.querySelector('[name=target]')?.value === 'appliance'`)
+	b.await(`document.querySelector('[name=target]:checked')?.value === 'appliance'`)
 }

@@ -123,7 +123,7 @@ func TestBootedTrial(t *testing.T) {
 	b.awaitText("TICKETING_TOKEN=tkc_")
 	b.picture("overview")
 	b.click(`.banner.trial a[href="#/deploy"]`)
-	b.await("document.querySelector('[name=target]')?.value === 'appliance'")
+	b.await("document.querySelector('[name=target]:checked')?.value === 'appliance'")
 	b.picture("deploy-empty")
 	b.lengthenTimeouts()
 	for _, field := range [][2]string{

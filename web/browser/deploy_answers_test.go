@@ -1,7 +1,6 @@
 package browser
 
 import (
-	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -20,36 +19,36 @@ var sameAnswers = []struct {
 	name, flags string
 	fill        func(w *tab)
 }{
-	{"untouched form", "--target systemd --host a.example.com --host b.example.com --host c.example.com", func(*tab) {}},
+	{"only the hosts", "--target systemd --host a.example.com --host b.example.com --host c.example.com", func(w *tab) {
+		w.enterHosts(3)
+	}},
 	{"three local processes", "", func(w *tab) {
 		w.set("target", "")
-		w.clearHosts(3)
 		w.set("client", "")
 	}},
 	{"no TLS", "--tls off --nodes 1", func(w *tab) {
 		w.set("target", "")
-		w.button("1")
-		w.clearHosts(1)
+		w.button("1 node")
 		w.set("client_tls.mode", "off")
 	}},
 	{"five containers", "--target compose --nodes 5", func(w *tab) {
 		w.set("target", "compose")
-		w.clearHosts(3)
-		w.button("5")
+		w.button("5 nodes")
 	}},
 	{"one container for other machines", "--target compose --host a.example.com", func(w *tab) {
 		w.set("target", "compose")
-		w.button("1")
+		w.button("1 node")
+		w.enterHosts(1)
 	}},
 	{"pods without HTTP", "--target kubernetes --http=false", func(w *tab) {
 		w.set("target", "kubernetes")
-		w.clearHosts(3)
+		w.unfold()
 		w.click(`[name="http"]:checked`)
 	}},
 	{"an appliance", "--target appliance --console-changes --host locks1,10.0.0.11/24 " +
 		"--gateway 10.0.0.1 --dns 10.0.0.2 --search-domain corp.local", func(w *tab) {
 		w.set("target", "appliance")
-		w.button("1")
+		w.button("1 node")
 		w.set("node[0].hosts", "locks1")
 		w.awaitText("DHCP reservation for locks1")
 		w.set("node[0].address", "10.0.0.11/24")
@@ -61,20 +60,13 @@ var sameAnswers = []struct {
 	}},
 	{"a webhook", "--target deb --host a.example.com --client web --client batch --webhook-url-file -", func(w *tab) {
 		w.set("target", "deb")
-		w.button("1")
+		w.button("1 node")
+		w.enterHosts(1)
 		w.set("client", "web, batch")
 		w.set("webhook_url", "hunter2")
-		w.awaitText("invalid URL")
+		w.awaitText("Invalid URL")
 		w.set("webhook_url", secretWebhook)
 	}},
-}
-
-// clearHosts empties the hosts of the first nodes.
-func (b *tab) clearHosts(nodes int) {
-	b.t.Helper()
-	for i := range nodes {
-		b.set(fmt.Sprintf("node[%d].hosts", i), "")
-	}
 }
 
 // settingsOf returns a line for each file of a bundle. Only the files without random keys and tokens have their content.

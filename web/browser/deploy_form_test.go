@@ -37,7 +37,7 @@ const recordChecks = `{
 }`
 
 // formValues evaluates to the values of the fields that aren't empty, by their names. A list has one value here.
-const formValues = `Object.fromEntries([...document.querySelectorAll('.deploy form [name]')]
+const formValues = `Object.fromEntries([...document.querySelectorAll('.deploy [name]:not([type=radio]:not(:checked))')]
 	.map((f) => [f.name, f.type === 'checkbox' ? String(f.checked || '') : f.value])
 	.filter(([name, value]) => value && !['http', 'metrics', 'client'].includes(name)))`
 
@@ -56,7 +56,7 @@ const sentValues = `(() => {
 
 // fillEmptyFields types a number of its own into each empty field but the secret one.
 const fillEmptyFields = `(async () => {
-	for (const f of document.querySelectorAll('.deploy form :is(input[type=text], textarea)')) {
+	for (const f of document.querySelectorAll('.deploy :is(input[type=text], textarea)')) {
 		if (f.value) continue;
 		f.value = window.counter = (window.counter ?? 7000) + 1;
 		f.dispatchEvent(new Event('input'));
@@ -83,18 +83,14 @@ func TestDeploySendsWhatItsFormShows(t *testing.T) {
 		awaitPromise(w, fillEmptyFields)
 	}
 	choose(choices[1])
-	w.do(evaluate(fieldNamed("allow_plaintext") + ".click()"))
+	w.do(evaluate(fieldNamed("client_tls.allow_plaintext") + ".click()"))
 
 	var first []map[string]string
 	for _, choice := range choices {
 		choose(choice)
 		w.await("(window.checked?.spec.target ?? '') === " + js(choice[0]) + " && !document.querySelector('.beside header .badge')")
 		shown, sent := eval[map[string]string](w, formValues), eval[map[string]string](w, sentValues)
-		first = append(first, maps.Clone(shown))
-		if on, isShown := shown["allow_plaintext"]; isShown {
-			delete(shown, "allow_plaintext")
-			shown["client_tls.allow_plaintext"] = on
-		}
+		first = append(first, shown)
 		if !maps.Equal(shown, sent) || strings.Contains(w.text(), "Other settings") {
 			t.Errorf("%v: the form shows\n%v\nbut sends\n%v", choice, shown, sent)
 		}
@@ -116,6 +112,53 @@ func TestDeploySendsWhatItsFormShows(t *testing.T) {
 	}
 }
 
+func TestDeployShowsErrorsAtTheirFieldsAndDiscardsNothing(t *testing.T) {
+	t.Parallel()
+	_, url := startPage(t)
+	w := openTab(t)
+	w.open(url)
+	w.await("document.querySelector('.file') && document.querySelector('.deploy .primary').disabled")
+	w.await("!document.querySelector('.section[open], .deploy .says')")
+
+	t.Log("an error opens its section, and the summary leads to its field")
+	for i := range 3 {
+		w.set(fmt.Sprintf("node[%d].hosts", i), "127.0.0.1")
+	}
+	const want = "Port 5226 of 127.0.0.1 is already used by “Port for other nodes” of node a."
+	w.await(fieldNamed("node[1].raft_port") + ".closest('.section[open] label')?.innerText.includes(" + js(want) + ")")
+	w.await("!document.querySelector('.beside header .badge')")
+	w.button("Client port of node b")
+	w.await("document.activeElement.name === 'node[1].client_port'")
+	if strings.Contains(w.text(), "node[") {
+		t.Errorf("the page shows a field's path:\n%s", w.text())
+	}
+	w.inspect("deploy-errors", loadAxe(t))
+
+	t.Log("what a button takes out of the form comes back")
+	const oidc = "settings.admin.oidc"
+	toggleProvider := func() { w.clickFound(fieldNamed(oidc)) }
+	w.button("Add namespace")
+	w.button("Add user")
+	toggleProvider()
+	awaitPromise(w, fillEmptyFields)
+	typed := eval[map[string]string](w, formValues)
+	w.button("1 node")
+	w.set("settings.namespace[0].audience", "all")
+	for _, item := range []string{"user", "namespace app/", "grant"} {
+		w.clickFound(fmt.Sprintf(`[...document.querySelectorAll('[aria-label^="Remove %s"]')].pop()`, item))
+		w.clickFound(fmt.Sprintf(`[...document.querySelectorAll('button')].find((b) => b.textContent.startsWith('Restore %s'))`, item))
+	}
+	toggleProvider()
+	w.await("!" + fieldNamed(oidc+".issuer"))
+	toggleProvider()
+	w.set("settings.namespace[0].audience", "listed")
+	w.button("3 nodes")
+	w.await(fieldNamed("node[2].id"))
+	if got := eval[map[string]string](w, formValues); !maps.Equal(got, typed) {
+		t.Errorf("got\n%v\nwant\n%v", got, typed)
+	}
+}
+
 // storedForm evaluates to the text of the browser's storage and of the spec in the address.
 const storedForm = `(JSON.stringify([{...sessionStorage}, {...localStorage}, history.state]) +
 	atob(location.hash.split('spec=')[1].replaceAll('-', '+').replaceAll('_', '/')))`
@@ -125,6 +168,7 @@ func TestDeployWithholdsAURLWhileItIsTyped(t *testing.T) {
 	_, url := startPage(t)
 	w := openTab(t)
 	w.open(url)
+	w.unfold()
 	for _, keys := range []string{"http://me:9753", "1/86", "@proxy"} {
 		w.fill(`[name="outbound.proxy"]`, keys)
 		w.await("!document.querySelector('.beside header .badge')")
@@ -149,14 +193,14 @@ func TestDeployShowsTheSettingsOfALinkThatHaveNoField(t *testing.T) {
 	w.signIn(s, tokens["admin"])
 	const spec = `{"name":"locks","node":[{"id":"a"}],"certificate_days":90,"settings":{"log_level":"debug"}}`
 	w.to("/deploy?spec=" + base64.RawURLEncoding.EncodeToString([]byte(spec)))
-	w.await(says(".deploy form .extras", "certificate_days = 90"))
+	w.await(says(".deploy .extras", "certificate_days = 90"))
 	w.clickMoving(`[aria-label="Remove certificate_days"]`)
 	w.click(`.rail a[href="#/cluster"]`)
 	w.awaitText("Single server")
 	w.click(`.rail a[href="#/deploy"]`)
 	w.await("location.hash.includes('spec=')")
 	w.do(chromedp.Reload())
-	w.await(says(".deploy form .extras", "log_level = .debug"))
+	w.await(says(".deploy .extras", "log_level = .debug"))
 	w.await("document.querySelector('.file')")
 	w.do(evaluate("document.querySelector('.extras').scrollIntoView()"))
 	w.inspect("deploy-extras", loadAxe(t))
@@ -174,7 +218,7 @@ func TestDeployKeepsItsInputButStoresNoSecret(t *testing.T) {
 	w.signIn(s, tokens["admin"])
 	w.to("/deploy")
 	w.set("name", "of-a-colleague")
-	w.awaitText("of-a-colleague")
+	w.await(storedForm + ".split('of-a-colleague').length === 3")
 	link := eval[string](w, "location.hash")
 	w.startOver()
 
@@ -182,7 +226,7 @@ func TestDeployKeepsItsInputButStoresNoSecret(t *testing.T) {
 	w.set("node[0].client_port", "7001")
 	w.set("node[0].listen", "10.0.0.1")
 	w.fill(`[name="target"]`, strings.Repeat(kb.ArrowDown, 5))
-	w.awaitValue("target", "")
+	w.await("document.querySelector('[name=target]:checked').value === ''")
 	w.await("!document.querySelector('.beside header .badge')") // until then, the preview is that of another target
 	w.button("Show cluster.toml…")
 	w.awaitText("listen = '10.0.0.1'")
@@ -203,7 +247,7 @@ func TestDeployKeepsItsInputButStoresNoSecret(t *testing.T) {
 	for _, text := range []string{"1.5", "0"} {
 		w.set("node[1].raft_port", text)
 		w.await(fieldNamed("node[1].raft_port") + ".closest('label').innerText.includes('whole number above 0')")
-		w.await("document.querySelector('.title .primary').disabled")
+		w.await("document.querySelector('.deploy .primary').disabled")
 	}
 	w.set("node[1].raft_port", "")
 

@@ -17,12 +17,35 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
+// setField is a JavaScript function that opens a field's section and replaces its value, or chooses a radio button.
+const setField = `((name, value) => {
+	const [field, ...others] = document.getElementsByName(name);
+	if (field.type === 'radio') return [field, ...others].find((f) => f.value === value).click();
+	field.closest('details')?.setAttribute('open', '');
+	field.value = value;
+	for (const type of ['input', 'change']) field.dispatchEvent(new Event(type, {bubbles: true}));
+})`
+
 // set replaces the value of a field.
 func (b *tab) set(name, text string) {
 	b.t.Helper()
-	find := fmt.Sprintf(`document.querySelector('[name=%q]')`, name)
-	b.await(find)
-	b.do(evaluate(fmt.Sprintf(`(() => { const f = %s; f.closest('details')?.setAttribute('open', ''); f.value = %s; f.dispatchEvent(new Event('input', {bubbles: true})); f.dispatchEvent(new Event('change', {bubbles: true})); })()`, find, js(text))))
+	b.await(fieldNamed(name))
+	b.do(evaluate(setField + "(" + js(name) + ", " + js(text) + ")"))
+}
+
+// unfold opens all sections of the page Deploy.
+func (b *tab) unfold() {
+	b.t.Helper()
+	b.await("document.querySelector('.deploy')")
+	b.do(evaluate("document.querySelectorAll('.deploy .section').forEach((s) => { s.open = true; })"))
+}
+
+// enterHosts gives the first nodes the hosts a.example.com, b.example.com and so on.
+func (b *tab) enterHosts(nodes int) {
+	b.t.Helper()
+	for i := range nodes {
+		b.set(fmt.Sprintf("node[%d].hosts", i), fmt.Sprintf("%c.example.com", 'a'+i))
+	}
 }
 
 // downloads makes the browser save files in dir without asking.
@@ -59,8 +82,8 @@ func TestFormCreatesWorkingCluster(t *testing.T) {
 	w.downloads(dir)
 	w.await("document.querySelectorAll('.file').length > 50")
 	w.set("name", "Shop!")
-	w.awaitText("invalid name")
-	w.await(`[...document.querySelectorAll('button')].find((b) => b.textContent === 'Create bundle').disabled`)
+	w.awaitText("Invalid name")
+	w.await("document.querySelector('.deploy .primary').disabled")
 	w.set("name", "shop")
 	w.set("target", "")
 	var addrs []string
@@ -74,8 +97,10 @@ func TestFormCreatesWorkingCluster(t *testing.T) {
 		addrs = append(addrs, fmt.Sprint("127.0.0.1:", ports["client_port"]))
 		w.set(fmt.Sprintf("node[%d].data_dir", i), "data")
 	}
-	w.do(evaluate(`document.querySelector('[name="client_certificates"]').click()`))
-	w.awaitText("all nodes are on one machine")
+	w.do(evaluate(`document.querySelector('[name="client_tls.client_certificates"]').click()`))
+	w.awaitText("All nodes are on one machine")
+	w.await("document.querySelector('.file')")
+	w.unfold()
 	for _, th := range themesToCheck(themes...) {
 		w.setTheme(th)
 		w.await("document.querySelectorAll('.file').length > 40")
@@ -153,16 +178,15 @@ func TestLinkFillsInTheForm(t *testing.T) {
 	w.set("client", "web, batch")
 	w.set("otlp_endpoint", "http://collector.example")
 	w.await("location.hash.length > 50")
-	w.awaitText("How web acquires a lock")
+	w.await(storedForm + ".split('collector.example').length === 3")
 	link := eval[string](w, "location.href")
 	other := openTab(t)
 	other.open(link)
 	other.await(`document.querySelector('[name="name"]').value === 'from-a-link' && document.querySelector('[name="client"]').value === 'web, batch'`)
-	// The values from the link are listed above the button.
+	other.await(fieldNamed("otlp_endpoint") + ".checkVisibility() && !" + fieldNamed("outbound.proxy") + ".checkVisibility()")
 	other.awaitText("A link filled in this form")
-	if eval[bool](other, `document.querySelector('.from-link').compareDocumentPosition([...document.querySelectorAll('button')].find((b) => b.textContent === 'Create bundle')) !== Node.DOCUMENT_POSITION_FOLLOWING || !document.querySelector('.from-link').innerText.includes('http://collector.example')`) {
-		t.Error("the collector from the link is not listed above the button")
-	}
+	other.click(".from-link summary")
+	other.awaitText("OTLP collector for traces: http://collector.example")
 	broken := openTab(t)
 	broken.open(url + "#/deploy?spec=%21%21")
 	broken.awaitText("The link is invalid")
@@ -179,6 +203,7 @@ func TestConsoleCreatesBundleForAdmins(t *testing.T) {
 	w.downloads(dir)
 	w.to("/deploy")
 	w.await("document.querySelectorAll('.file').length > 50")
+	w.enterHosts(3)
 	w.button("Create bundle…")
 	w.fill(`dialog input[name="reason"]`, "a cluster for the shop")
 	w.button("Create bundle")

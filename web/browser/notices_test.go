@@ -32,8 +32,7 @@ func TestACooldownAFailedReloadAndTheFormOfAnAppliance(t *testing.T) {
 	w.keepScreenshot("job-cooldown")
 
 	w.to("/deploy")
-	w.await(`document.querySelector('[name=target]')`)
-	w.do(evaluate(`Object.assign(document.querySelector('[name=target]'), {value: 'appliance'}).dispatchEvent(new Event('change'))`))
+	w.set("target", "appliance")
 	for _, field := range []string{"[name=time_servers]", "[name=syslog_server]"} {
 		w.fill(field, "not/valid")
 		w.await("document.querySelector(" + js(field) + ").getAttribute('aria-invalid') === 'true'")

@@ -12,17 +12,17 @@ import {
   numberFaults,
   numberOf,
   requestOf,
-  unanswered,
   withNodes,
   words,
 } from '../static/js/deploy/spec.js';
 import { extrasOf, withoutExtra } from '../static/js/deploy/extras.js';
-import { shownOf, typedOf } from '../static/js/deploy/shown.js';
+import { fieldName, inWords } from '../static/js/deploy/labels.js';
+import { shownOf, typedOf, unanswered, withExamples } from '../static/js/deploy/shown.js';
 
 const defaults = () => lean(shownOf(initialSpec()));
 
 test('a link preserves all values of the form', () => {
-  const spec = { ...defaults(), name: 'läden & <script>', otlp_endpoint: 'http://[::1]:4318/?a=b+c' };
+  const spec = { ...withExamples(defaults()), name: 'läden & <script>', otlp_endpoint: 'http://[::1]:4318/?a=b+c' };
   spec.node[1] = { id: 'b', hosts: ['fd00::1', 'b.example'], client_port: 7001, sans: ['*.example'] };
   assert.deepEqual(decode(encode(spec)), spec);
   assert.match(encode(spec), /^[A-Za-z0-9_-]+$/);
@@ -86,17 +86,39 @@ test('invalid links are rejected', () => {
   });
 });
 
-test('added nodes have new IDs and hosts, and existing nodes are kept', () => {
-  const spec = initialSpec();
-  const five = withNodes(spec, 5);
-  assert.deepEqual(
-    five.node.map((n) => n.id),
-    ['a', 'b', 'c', 'd', 'e'],
-  );
-  assert.equal(shownOf(five).node[4].hosts[0], 'e.example.com');
-  assert.deepEqual(withNodes(five, 1).node, [spec.node[0]]);
+test('a smaller cluster sets its nodes aside, and they return before new ones', () => {
+  const typed = [{ id: 'a' }, { id: 'd', hosts: ['db'], client_port: 7001 }, { id: 'c' }];
+  const [one, aside] = withNodes(typed, [], 1);
+  assert.deepEqual(one, [typed[0]]);
+  assert.deepEqual(withNodes(one, aside, 5), [[...typed, { id: 'b' }, { id: 'e' }], []]);
   assert.equal(nextId([{ id: 'b', hosts: [] }]), 'a');
-  assert.equal(withNodes({ ...spec, node: [{ id: 'x', hosts: ['10.0.0.1'] }] }, 2).node[1].hosts[0], 'a.example.com');
+});
+
+test('fields and errors are in the words of the form', () => {
+  const spec = { ...initialSpec(), settings: { namespace: [{ prefix: 'eu/' }] } };
+  for (const [path, name] of [
+    ['node[1].raft_port', 'Port for other nodes of node b'],
+    ['node[2].hosts[1]', 'Host of node c'],
+    ['settings.namespace[0].max_locks', 'Lock quota of namespace eu/'],
+    ['settings.admin.oidc.grant[0]', 'grant 1'],
+    ['client[1].name', 'Programs that use locks'],
+    ['settings.log_level', 'settings.log_level'],
+    ['constructor', 'constructor'],
+  ]) {
+    assert.equal(fieldName(path, spec), name);
+  }
+  for (const [field, text, want] of [
+    ['node[1].raft_port', 'used by node[0].admin_port', 'Used by “Console port” of node a.'],
+    ['node[1].hosts', 'same machine as node[0]: use another', 'Same machine as node a: use another.'],
+    ['client_tls.mode', 'set client_tls.allow_plaintext = true', 'Turn on “Allow connections without TLS”.'],
+    ['node[0].http_port', 'has no effect without http = true', 'Has no effect without “HTTP API for locks”.'],
+    ['settings.namespace', 'the total of max_locks is 9', 'The total of “Lock quota” is 9.'],
+    ['settings.admin.oidc.issuer', 'or remove [settings.admin.oidc]', 'Or remove “Single sign-on”.'],
+    ['node[0].id', 'invalid ID "node[0].id"', 'Invalid ID "node[0].id".'],
+    ['node[0].hosts', 'node.example.com is not in /srv/data_dir', 'node.example.com is not in /srv/data_dir.'],
+  ]) {
+    assert.equal(inWords({ field, text }, spec), want);
+  }
 });
 
 test('empty values are removed', () => {
@@ -181,6 +203,8 @@ test('the form suggests hosts and console changes by the target, until the user 
   typed.node[1].hosts = ['locks2'];
   const shownAt = (target) => shownOf({ ...typed, target });
   assert.deepEqual(unanswered(shownAt('appliance')), ['node[0].hosts', 'node[2].hosts']);
+  assert.deepEqual(unanswered(shownAt('deb')), ['node[0].hosts', 'node[2].hosts']);
+  assert.deepEqual(unanswered(shownAt('kubernetes')), []);
   assert.equal(shownAt('appliance').console_changes, true);
   assert.equal(shownAt('deb').console_changes, undefined);
 

@@ -1,7 +1,7 @@
 // Shows the trial notice and each appliance's state to users of all roles.
 import { html, Badge } from './ui.js';
-import { Copy } from './deploy/preview.js';
 import { bytes, clock, day } from './format.js';
+import { Command, Original } from './parts/controls.js';
 import { answered, useApi } from './parts/data.js';
 import { table } from './parts/table.js';
 import { hasRole, thisNode } from './state.js';
@@ -33,9 +33,9 @@ function TrialToken() {
   return answered(useApi('/trial-token', {}, 0), ({ token }) => {
     const command = `TICKETING_TOKEN=${token} ticketing run order-42 --addr ${location.hostname}:5225 -- sleep 20`;
     return html`<small>Client token</small>
-      <div class="copyable"><code>${token}</code><${Copy} text=${token} /></div>
+      <${Command} text=${token} />
       <small>To try a lock, build the ticketing command on your Linux computer, and run this:</small>
-      <div class="copyable"><code>${command}</code><${Copy} text=${command} /></div>`;
+      <${Command} text=${command} />`;
   });
 }
 
@@ -54,7 +54,7 @@ export function Appliances() {
         { name: 'Clock', cell: clockState },
       ],
     });
-    const notes = notesOn(appliances).map((text) => html`<p>${text}</p>`);
+    const notes = notesOn(appliances).map((text) => html`<div>${text}</div>`);
     return html`${list}${notes.length > 0 && html`<div class="remarks">${notes}</div>`}`;
   });
   return html`<section class="card flush appliances"><header><h2>Appliances</h2></header>${content}</section>`;
@@ -114,7 +114,7 @@ function updateText(who, { state, build, error }) {
   return {
     installing: `${who} is installing an update.`,
     waiting: `${who} has installed build ${build}, which starts with the next restart.`,
-    failed: `${who} could not install the update: ${error}`,
+    failed: html`${who} could not install the update.<${Original} text=${error} label="Reason" />`,
     fell_back: `${who} returned to its previous build, because ${build} didn’t start.`,
   }[state];
 }

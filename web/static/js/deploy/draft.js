@@ -3,15 +3,19 @@
 import { useLayoutEffect } from '../../vendor/hooks.mjs';
 import { signal } from '../../vendor/signals.mjs';
 import { changeParams, currentPage, notify, route, session } from '../state.js';
+import { labelOf } from './labels.js';
 import { shownOf, typedOf } from './shown.js';
 import { changes, decode, encode, filledRiskyFields, specOf, withoutSecrets } from './spec.js';
 
 /** @typedef {import('./spec.js').Spec} Spec */
 
+/** @typedef {Record<string, unknown>} Aside what a button took out of the form, and can bring back */
+
 /**
  * @typedef {object} Draft
  * @property {Spec} spec the typed values, including those of hidden fields
  * @property {string} webhookURL
+ * @property {Aside} [aside] it may contain a secret, so it is only in memory
  * @property {string[]} cleared the labels of the fields that have lost a secret, and are still empty
  * @property {boolean} isLinked whether the values began as those of a link
  * @property {string} address the parameter spec that the form wrote last. Any other comes from a link
@@ -64,7 +68,7 @@ function store(draft) {
 
 /** Returns the labels of the filled fields that can contain a secret. @param {Draft} draft */
 function filled({ spec, webhookURL }) {
-  return [...(webhookURL ? ['Webhook URL'] : []), ...filledRiskyFields(spec)];
+  return [...(webhookURL ? [labelOf('webhook_url')] : []), ...filledRiskyFields(spec)];
 }
 
 /**
@@ -72,7 +76,7 @@ function filled({ spec, webhookURL }) {
  * @param {Draft} draft @param {string} [unfinished] as in withoutSecrets @returns {Draft}
  */
 function storable(draft, unfinished) {
-  const safe = { ...draft, spec: withoutSecrets(draft.spec, unfinished), webhookURL: '' };
+  const safe = { ...draft, spec: withoutSecrets(draft.spec, unfinished), webhookURL: '', aside: {} };
   const kept = filled(safe);
   const lost = filled(draft).filter((label) => !kept.includes(label));
   return { ...safe, cleared: [...draft.cleared, ...lost] };
@@ -115,7 +119,7 @@ function syncAddress(before, defaults) {
  */
 export function useDraft(defaults) {
   /** @type {Draft} */
-  const empty = { spec: defaults, webhookURL: '', cleared: [], isLinked: false, address: '' };
+  const empty = { spec: defaults, webhookURL: '', aside: {}, cleared: [], isLinked: false, address: '' };
   const latest = () => current.peek() ?? empty;
   useLayoutEffect(() => syncAddress(latest(), defaults), [current.value, route.value]);
 
@@ -123,7 +127,8 @@ export function useDraft(defaults) {
   return {
     draft: latest(),
     update,
-    set: (/** @type {Partial<Spec>} */ fields) => update({ spec: { ...latest().spec, ...fields } }),
+    /** @param {Partial<Spec>} fields @param {Aside} [aside] */
+    set: (fields, aside) => update({ spec: { ...latest().spec, ...fields }, aside: { ...latest().aside, ...aside } }),
     leaveField: () => update({}), // stores what was withheld while the field had the focus
     reset: () => update({ ...empty, address: latest().address }),
   };

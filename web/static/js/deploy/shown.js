@@ -39,14 +39,27 @@ export function shows(spec, field) {
   return !Object.hasOwn(conditions, field) || conditions[field](spec);
 }
 
-/**
- * Returns the hosts that the form shows until the user edits them. An appliance gets no example, because the other
- * nodes would connect to that instead of its address.
- * @param {Spec} spec @param {Node} node
- */
-function suggestedHosts(spec, { id, address }) {
-  if (isAppliance(spec)) return [];
-  return [address ? address.split('/')[0] : `${id || 'node'}.example.com`];
+/** Reports whether the server has no default for the hosts. @param {Spec} spec */
+export const needsHosts = (spec) => Boolean(spec.target) && !isContainer(spec);
+
+/** Returns the paths of the hosts that the form asks for, without an error. @param {Spec} spec */
+export function unanswered(spec) {
+  if (!needsHosts(spec)) return [];
+  return spec.node.flatMap((n, i) => (n.address || n.hosts?.length ? [] : [`node[${i}].hosts`]));
+}
+
+/** @param {Node} node */
+export const exampleHost = ({ id }) => `${id || 'node'}.example.com`;
+
+/** Fills in missing hosts for a preview, unless that would mean DHCP. @param {Spec} spec @returns {Spec} */
+export function withExamples(spec) {
+  if (!needsHosts(spec) || isAppliance(spec)) return spec;
+  return { ...spec, node: spec.node.map((n) => (n.hosts?.length ? n : { ...n, hosts: [exampleHost(n)] })) };
+}
+
+/** Returns the hosts that the form shows until the user edits them. @param {Spec} spec @param {Node} node */
+function suggestedHosts(spec, { address }) {
+  return address && !isAppliance(spec) ? [address.split('/')[0]] : [];
 }
 
 /** @param {Spec} spec @param {Node} node */

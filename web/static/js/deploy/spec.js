@@ -1,4 +1,5 @@
 // The data of the form: a cluster.toml as JSON. The server completes it by the rules of "ticketing generate init".
+import { labelOf } from './labels.js';
 
 /**
  * @typedef {{id: string, hosts?: string[], sans?: string[], listen?: string, client_port?: number, raft_port?: number,
@@ -18,12 +19,12 @@
  */
 
 export const targets = [
-  { value: 'systemd', name: 'systemd: you copy the program to each machine' },
-  { value: 'deb', name: 'Debian package: you install it on each machine' },
-  { value: 'appliance', name: 'appliance: the machines boot its disk image' },
-  { value: 'compose', name: 'Docker Compose: all nodes on one machine' },
-  { value: 'kubernetes', name: 'Kubernetes: a StatefulSet with services and policies' },
-  { value: '', name: 'you start them yourself' },
+  { value: 'systemd', name: 'systemd', about: 'You copy it to each host.' },
+  { value: 'deb', name: 'Debian package', about: 'You install it on each host.' },
+  { value: 'appliance', name: 'Appliance', about: 'VMs boot a ready-made image.' },
+  { value: 'compose', name: 'Docker Compose', about: 'All nodes run on one host.' },
+  { value: 'kubernetes', name: 'Kubernetes', about: 'A StatefulSet with its services.' },
+  { value: '', name: 'By hand', about: 'You start each node yourself.' },
 ];
 
 /** Returns the answers that an empty form suggests. @returns {Spec} */
@@ -51,24 +52,13 @@ export function nextId(nodes) {
 }
 
 /**
- * Changes the number of nodes. Existing nodes are kept.
- * @param {Spec} spec @param {number} count @returns {Spec}
+ * Changes the number of nodes. Those that were set aside return before new ones are added.
+ * @param {Node[]} nodes @param {Node[]} aside @param {number} count @returns {[nodes: Node[], aside: Node[]]}
  */
-export function withNodes(spec, count) {
-  const node = spec.node.slice(0, count);
-  while (node.length < count) {
-    const id = nextId(node);
-    const first = spec.node[0]?.hosts;
-    node.push(first && spec.target !== 'appliance' ? { id, hosts: hostsLike(first, id) } : { id });
-  }
-  return { ...spec, node };
-}
-
-/** Suggests a host in the domain of another node's hosts. @param {string[]} hosts @param {string} id */
-function hostsLike([first], id) {
-  if (!first) return [];
-  const hasDomain = first.includes('.') && !/^[\d.]+$/.test(first);
-  return [id + (hasDomain ? first.slice(first.indexOf('.')) : '.example.com')];
+export function withNodes(nodes, aside, count) {
+  const all = [...nodes, ...aside];
+  while (all.length < count) all.push({ id: nextId(all) });
+  return [all.slice(0, count), all.slice(count)];
 }
 
 /** The lists that only appliances have. */
@@ -82,15 +72,6 @@ export function without(object, names) {
   const rest = { ...object };
   for (const name of names) delete rest[name];
   return rest;
-}
-
-/**
- * Returns the fields of the appliances that have neither an address nor a name yet. The form asks for them without an error.
- * @param {Spec} spec
- */
-export function unanswered(spec) {
-  if (spec.target !== 'appliance') return [];
-  return spec.node.flatMap((n, i) => (n.address || n.hosts?.length ? [] : [`node[${i}].hosts`]));
 }
 
 /** The paths of the fields for numbers. */
@@ -208,18 +189,18 @@ function hasPrivateKey(text) {
 
 /** The fields into which a user may enter a secret by mistake. */
 const riskyFields = [
-  { path: 'client_tls.ca', label: 'Certificate of your CA', isSecret: hasPrivateKey },
-  { path: 'settings.admin.oidc.issuer', label: 'Issuer', isSecret: mayHavePassword },
-  { path: 'outbound.proxy', label: 'Proxy', isSecret: mayHavePassword },
-  { path: 'outbound.ca', label: 'Company CA certificate', isSecret: hasPrivateKey },
-  { path: 'syslog_server', label: 'Syslog server', isSecret: mayHavePassword },
-  { path: 'otlp_endpoint', label: 'OTLP collector for traces', isSecret: mayHavePassword },
+  { path: 'client_tls.ca', isSecret: hasPrivateKey },
+  { path: 'settings.admin.oidc.issuer', isSecret: mayHavePassword },
+  { path: 'outbound.proxy', isSecret: mayHavePassword },
+  { path: 'outbound.ca', isSecret: hasPrivateKey },
+  { path: 'syslog_server', isSecret: mayHavePassword },
+  { path: 'otlp_endpoint', isSecret: mayHavePassword },
 ];
 
 /** Returns the labels of the risky fields that aren't empty. @param {Spec} spec */
 export function filledRiskyFields(spec) {
   const values = leaves(spec);
-  return riskyFields.filter(({ path }) => values.get(path)).map(({ label }) => label);
+  return riskyFields.filter(({ path }) => values.get(path)).map(({ path }) => labelOf(path));
 }
 
 /**

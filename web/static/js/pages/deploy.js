@@ -1,25 +1,24 @@
 // Deploy: creates the bundle of a new cluster from a form.
 import { useEffect, useMemo, useRef, useState } from '../../vendor/hooks.mjs';
-import { html, Title, Trouble, Badge, Empty, Loading, Name } from '../ui.js';
+import { html, Title, Trouble, Loading, Name } from '../ui.js';
 import { Dialog, ActionDialog, save } from '../dialog.js';
-import { get, post, download, Problem } from '../api.js';
+import { post, download, Problem } from '../api.js';
 import { hasRole, notify, href, thisNode } from '../state.js';
+import { Command, Copy, Menu, Warning } from '../parts/controls.js';
+import { ClientsSection, NamespacesSection, UsersSection } from '../deploy/access.js';
 import { useDraft } from '../deploy/draft.js';
-import { shownOf, shows } from '../deploy/shown.js';
-import { changes, initialSpec, numberFaults, requestOf, unanswered } from '../deploy/spec.js';
-import {
-  ClusterCard,
-  EncryptionCard,
-  NamespacesCard,
-  NodesCard,
-  NotificationsCard,
-  PeopleCard,
-  RestCard,
-} from '../deploy/form.js';
-import { ExtrasCard } from '../deploy/extras-card.js';
-import { NetworkCard, OutboundCard } from '../deploy/network.js';
-import { ProviderCard } from '../deploy/provider.js';
-import { Copy, Files, Findings, Picture, Snippets } from '../deploy/preview.js';
+import { ExtrasSection } from '../deploy/extras-card.js';
+import { binder, Field, reveal } from '../deploy/fields.js';
+import { fieldName, inWords } from '../deploy/labels.js';
+import { HostsCard, NodesSection, TargetCard } from '../deploy/nodes.js';
+import * as options from '../deploy/options.js';
+import { Preview } from '../deploy/preview.js';
+import { ProviderSection } from '../deploy/provider.js';
+import { shownOf, shows, unanswered, withExamples } from '../deploy/shown.js';
+import { changes, initialSpec, numberFaults, requestOf } from '../deploy/spec.js';
+import { Summary } from '../deploy/summary.js';
+
+const question = 'Set up a new cluster';
 
 /** The delay after the last key press before the form is checked, in ms. */
 const pause = 250;
@@ -61,22 +60,21 @@ function useCheck(request, faults) {
 
 /** @param {{alone?: boolean}} props alone: the page runs without a server, so there is no audit log */
 export function Deploy({ alone = false }) {
-  const [isAppliance, setIsAppliance] = useState(alone ? false : undefined);
-  useEffect(() => {
-    if (alone) return;
-    get('/node', {}).then(
-      (node) => setIsAppliance(Boolean(node.appliance)),
-      () => setIsAppliance(false), // the form's own request shows the problem
-    );
-  }, []);
-  if (isAppliance === undefined) return html`<${Loading} />`;
+  if (!alone && !thisNode.value) return html`<${Loading} />`;
   if (!alone && !hasRole('admin')) {
-    return html`<${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster"/>
-      <div class="banner" role="alert">Only users with the admin role can create keys and tokens here.
-        <small>To open this page on your own machine, run <code>ticketing generate --web</code>.</small></div>`;
+    return html`<${Title} title="Deploy" question=${question} />
+      <${Warning} tone="info" says="Only users with the admin role can create keys and tokens here." open>
+        <p>To open this page on your own machine, run:</p><${Command} text="ticketing generate --web" />
+      <//>`;
   }
-  const defaults = isAppliance ? { ...initialSpec(), target: 'appliance' } : initialSpec();
+  const defaults = thisNode.value?.appliance ? { ...initialSpec(), target: 'appliance' } : initialSpec();
   return html`<${Form} alone=${alone} defaults=${defaults} />`;
+}
+
+/** Opens the sections with some fields, whenever that list changes. @param {{field: string}[]} list */
+function useRevealed(list) {
+  const paths = list.map(({ field }) => field);
+  useEffect(() => paths.forEach(reveal), [paths.join()]);
 }
 
 /** @param {{alone: boolean, defaults: Spec}} props */
@@ -85,13 +83,16 @@ function Form({ alone, defaults }) {
   const [dialog, setDialog] = useState('');
   const [made, setMade] = useState(false);
   const spec = useMemo(() => shownOf(draft.spec), [draft.spec]);
-  const request = useMemo(() => requestOf(spec, draft.webhookURL), [spec, draft.webhookURL]);
+  const request = useMemo(() => requestOf(withExamples(spec), draft.webhookURL), [spec, draft.webhookURL]);
   const { preview, problem, checking } = useCheck(request, numberFaults(spec));
 
-  const open = unanswered(spec);
-  const isComplete = open.length === 0;
-  const faults = (preview?.faults ?? []).filter((f) => !open.includes(f.field));
-  const ready = preview !== null && isComplete && faults.length === 0 && !checking && !problem;
+  const missing = unanswered(spec);
+  const faults = (preview?.faults ?? []).filter(({ field }) => !missing.some((path) => field.startsWith(path)));
+  const linked = draft.isLinked ? changes(spec, shownOf(defaults)) : [];
+  useRevealed(faults);
+  useRevealed(linked);
+
+  const ready = preview !== null && missing.length === 0 && faults.length === 0 && !checking && !problem;
   const make = async () => {
     try {
       save(await download('/deploy/bundle', request), `${spec.name}.tar.gz`);
@@ -102,39 +103,51 @@ function Form({ alone, defaults }) {
     }
   };
   const completed = /** @type {Spec | undefined} */ (preview?.spec);
-  const props = { spec: draft.spec, completed, faults, set };
-  const linked = draft.isLinked ? changes(spec, shownOf(defaults)) : [];
-  const beside = html`<${Beside} spec=${completed?.node ? completed : spec} preview=${preview} checking=${checking} />`;
+  const worded = faults.map((fault) => ({ ...fault, text: inWords(fault, spec) }));
+  const props = { spec: draft.spec, aside: draft.aside ?? {}, completed, faults: worded, set };
   const close = () => setDialog('');
-  return html`${linked.length > 0 && html`<${FromLink} changed=${linked} />`}
-    <${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster">
-      <button type="button" onClick=${() => setDialog('reset')}>Start over…</button>
-      <button type="button" onClick=${() => setDialog('toml')} disabled=${!preview?.toml}>Show cluster.toml…</button>
-      <button type="button" onClick=${copyLink}>Copy link</button>
-      <button type="button" class="primary" disabled=${!ready} onClick=${() => (alone ? make() : setDialog('make'))}>
-        Create bundle${alone ? '' : '…'}
-      </button>
+  return html`<${Title} title="Deploy" question=${question}>
+      <${Menu}>
+        <button type="button" onClick=${() => setDialog('toml')} disabled=${!preview?.toml}>Show cluster.toml…</button>
+        <button type="button" onClick=${copyLink}>Copy link</button>
+        <button type="button" onClick=${() => setDialog('reset')}>Start over…</button>
+      <//>
     </${Title}>
+    ${linked.length > 0 && html`<${FromLink} changed=${linked} spec=${spec} />`}
     ${thisNode.value?.clustered && html`<${NewCluster} />`}
-    ${draft.cleared.length > 0 && html`<${Cleared} labels=${draft.cleared} onAccept=${() => update({ cleared: [] })} />`}
+    <${Cleared} labels=${draft.cleared} onAccept=${() => update({ cleared: [] })} />
     ${problem && html`<${Trouble} of=${problem} />`}
-    <div class="deploy">
-      <form onSubmit=${(/** @type {Event} */ e) => e.preventDefault()} onfocusout=${leaveField}>
-        <${ClusterCard} ...${props} />
-        <${NodesCard} ...${props} />
-        ${shows(spec, 'gateway') && html`<${NetworkCard} ...${props} />`}
-        <${EncryptionCard} ...${props} />
-        <${PeopleCard} ...${props} />
-        <${NotificationsCard} url=${draft.webhookURL} faults=${faults}
-          onChange=${(/** @type {string} */ webhookURL) => update({ webhookURL })} />
-        <${NamespacesCard} ...${props} />
-        <${ProviderCard} ...${props} />
-        <${OutboundCard} ...${props} />
-        <${RestCard} ...${props} />
-        <${ExtrasCard} spec=${draft.spec} onChange=${(/** @type {Spec} */ rest) => update({ spec: rest })} />
-      </form>
-      ${isComplete ? beside : html`<${Unanswered} />`}
-    </div>
+    <form class="deploy" onSubmit=${(/** @type {Event} */ e) => e.preventDefault()} onfocusout=${leaveField}>
+      <div class="stack questions">
+        <${TargetCard} ...${props} />
+        <${HostsCard} ...${props} />
+        <section class="card flush step">
+          <header><h2>Anything else?</h2><span class="muted">The defaults suit most clusters.</span></header>
+          ${shows(spec, 'gateway') && html`<${options.NetworkSection} ...${props} />`}
+          <${ClientsSection} ...${props} />
+          <${UsersSection} ...${props} />
+          <${options.NotificationsSection} url=${draft.webhookURL} faults=${worded}
+            onChange=${(/** @type {string} */ webhookURL) => update({ webhookURL })} />
+          <${options.EncryptionSection} ...${props} />
+          <${NodesSection} ...${props} />
+          ${shows(spec, 'image') && html`<${options.ContainersSection} ...${props} />`}
+          <${NamespacesSection} ...${props} />
+          <${ProviderSection} ...${props} />
+          <${options.OutboundSection} ...${props} />
+          <${options.LimitsSection} ...${props} />
+          <${ExtrasSection} spec=${draft.spec} onChange=${(/** @type {Spec} */ rest) => update({ spec: rest })} />
+        </section>
+      </div>
+      <${Summary} spec=${completed?.node && missing.length === 0 ? completed : spec} faults=${faults}
+        notes=${preview?.notes ?? []} missing=${missing} checking=${checking}>
+        <${Field} ...${binder(draft.spec, '', worded, set)('name')} />
+        <button type="button" class="primary" disabled=${!ready} onClick=${() => (alone ? make() : setDialog('make'))}>
+          Create bundle${alone ? '' : '…'}
+        </button>
+        <small class="muted">You get each node’s configuration, certificates and tokens, with a guide.</small>
+      <//>
+      <${Preview} files=${preview?.files ?? []} />
+    </form>
     ${
       dialog === 'make' &&
       html`<${MakeDialog} name=${spec.name} request=${request} onClose=${close}
@@ -146,23 +159,22 @@ function Form({ alone, defaults }) {
 }
 
 function NewCluster() {
-  return html`<div class="banner reminder">
-    <div>
-      This page creates a new cluster.
-      <small>Its bundle has new tokens and certificates, so don’t use it to change the cluster that you’re signed in to.</small>
-    </div>
-    <a class="button" href=${href('/settings')}>Open Settings</a>
-  </div>`;
+  return html`<${Warning} tone="info" says="Your current cluster won’t change.">
+    <p>
+      A bundle has new tokens and certificates, so don’t use it for the cluster that you’re signed in to.
+      To change that one, open <a href=${href('/settings')}>Settings</a>.
+    </p>
+  <//>`;
 }
 
 /** @param {{labels: string[], onAccept: () => void}} props */
 function Cleared({ labels, onAccept }) {
-  return html`<div class="banner reminder cleared" role="alert">
-    <div>
-      <span class="says">Enter again: ${labels.join(', ')}</span>
-      <small>This page doesn’t store anything that may contain a secret, so your input was cleared.</small>
-    </div>
-    <button type="button" onClick=${onAccept}>Leave empty</button>
+  if (labels.length === 0) return null;
+  return html`<div class="cleared" role="alert">
+    <${Warning} says="Enter again: ${labels.join(', ')}" open>
+      <p>This page doesn’t store anything that may contain a secret, so your input was cleared.</p>
+      <button type="button" class="small" onClick=${onAccept}>Leave empty</button>
+    <//>
   </div>`;
 }
 
@@ -188,45 +200,19 @@ function copyLink() {
   );
 }
 
-/** @param {{changed: ReturnType<typeof changes>}} props */
-function FromLink({ changed }) {
-  return html`<section class="card from-link" role="alert">
-    <b>A link filled in this form</b>
-    <p>Check everything that differs from the defaults before you create the bundle:</p>
-    <ul class="findings">
-      ${changed.map((c) => html`<li><code><${Name} of=${c.field} whole /></code> <${Name} of=${c.value} whole /></li>`)}
-    </ul>
-  </section>`;
-}
+/** @type {Record<string, string>} */
+const switchWords = { true: 'on', false: 'off' };
 
-/** Takes the place of the preview until each appliance has an address. */
-function Unanswered() {
-  return html`<div class="beside">
-    <section class="card">
-      <${Empty} title="Enter an address for each node">
-        <p>You get a bundle with one ISO file for each appliance. Attach it to the virtual machine, and restart that machine.</p>
-      </${Empty}>
-    </section>
-  </div>`;
-}
-
-/** The preview beside the form. @param {{spec: Spec, preview: Api.Preview | null, checking: boolean}} props */
-function Beside({ spec, preview, checking }) {
-  const files = preview?.files ?? [];
-  return html`<div class="beside">
-    <section class="card">
-      <header><h2>Overview</h2><span class="more">${checking && html`<${Badge}>checking</${Badge}>`}</span></header>
-      <${Picture} spec=${spec} />
-      <div aria-live="polite">${preview && html`<${Findings} faults=${preview.faults} notes=${preview.notes} />`}</div>
-    </section>
-    <section class="card">
-      <header>
-        <h2>Files</h2>
-        <span class="muted">${files.length > 0 && `${files.length} files; secrets are created with the bundle`}</span>
-      </header>
-      ${preview ? html`<${Files} files=${files} />` : checking && html`<${Loading} />`}
-    </section>
-    ${preview && html`<${Snippets} files=${files} spec=${spec} />`}
+/** @param {{changed: ReturnType<typeof changes>, spec: Spec}} props */
+function FromLink({ changed, spec }) {
+  const rows = changed.map(({ field, value }) => {
+    const shown = Object.hasOwn(switchWords, value) ? switchWords[value] : value;
+    return html`<li><${Name} of=${fieldName(field, spec)} whole />: <b><${Name} of=${shown} whole /></b></li>`;
+  });
+  return html`<div class="from-link" role="alert">
+    <${Warning} says="A link filled in this form. Check its values before you create the bundle.">
+      <p>These differ from the defaults, and their sections are open:</p><ul>${rows}</ul>
+    <//>
   </div>`;
 }
 
@@ -244,8 +230,8 @@ function MakeDialog({ name, request, onClose, onDone }) {
 /** @param {{toml: string, onClose: () => void}} props */
 function TomlDialog({ toml, onClose }) {
   return html`<${TextDialog} title="cluster.toml" label="cluster.toml" text=${toml} onClose=${onClose}>
-    This file contains the form, except for the webhook URL, which is a secret.
-    To create the bundle on the command line, save the file and run <code>ticketing generate render cluster.toml</code>.
+    <p>This file contains the form, except for the webhook URL. To create the bundle, save it and run:</p>
+    <${Command} text="ticketing generate render cluster.toml" />
   </${TextDialog}>`;
 }
 
@@ -258,21 +244,23 @@ function Made({ spec: { name, target, node, admin, client_tls: tls }, onClose })
     const files = node.map((n) => `${name}/nodes/${n.id}/appliance.iso`).join('\n');
     const token = `${name}/admins/${admin.find((user) => user.role === 'admin')?.name}/admin-token`;
     return html`<${TextDialog} title="Bundle created" label="ISO files" text=${files} onClose=${onClose}>
-      ${saved} Unpack it, attach each ISO file below to its appliance as a CD, and restart the appliances.
-      Then sign in with the admin token in <code>${token}</code>.
+      <p>
+        ${saved} Unpack it, attach each ISO file below to its appliance as a CD, and restart the appliances.
+        Then sign in with the admin token in <code>${token}</code>.
+      </p>
     </${TextDialog}>`;
   }
 
   const commands = `tar -xzf ${name}.tar.gz\nticketing generate verify ${name}\nless ${name}/README.md`;
   return html`<${TextDialog} title="Bundle created" label="Commands" text=${commands} onClose=${onClose}>
-    ${saved} To install the cluster, unpack the file and follow its README.md:
+    <p>${saved} To install the cluster, unpack the file and follow its README.md:</p>
   </${TextDialog}>`;
 }
 
 /** A text to copy. @param {{title: string, label: string, text: string, onClose: () => void, children: Content}} props */
 function TextDialog({ title, label, text, onClose, children }) {
   return html`<${Dialog} title=${title} onClose=${onClose}>
-    <p>${children}</p>
+    ${children}
     <pre class="raw" tabindex="0" aria-label=${label}>${text}</pre>
     <div class="buttons"><${Copy} text=${text} /><button type="button" class="primary" onClick=${onClose}>Close</button></div>
   </${Dialog}>`;

@@ -3,8 +3,8 @@ import { useEffect, useState } from '../../vendor/hooks.mjs';
 import { signal } from '../../vendor/signals.mjs';
 import { html, Badge, Loading } from '../ui.js';
 import { get, postSlow, Problem } from '../api.js';
-import { Copy } from '../deploy/preview.js';
 import { Dialog, save } from '../dialog.js';
+import { Copy } from '../parts/controls.js';
 import { stopAutomaticSignIn } from '../signin/provider.js';
 import { session, thisNode } from '../state.js';
 import { stepsOf } from './commands.js';
@@ -35,7 +35,7 @@ export function ChangeDialog({ initial, inventory, isFresh, onClose, onOutcome }
   const [typed, setTyped] = useState(initial);
   const [review, setReview] = useState(/** @type {{busy?: boolean, problem?: Problem, preview?: Preview}} */ ({}));
   const Fields = forms[initial.kind];
-  const change = { ...typed, name: typed.name.trim() };
+  const change = { ...typed, name: typed.name.trim(), ...(typed.role === 'admin' && { namespaces: [] }) };
   const { busy, problem, preview } = review;
 
   /** @param {Event} [event] */
@@ -163,6 +163,11 @@ export function OutcomeDialog({ change, result: { secret, problem, pending } }) 
   const onClose = () => {
     unreadOutcome.value = null;
   };
+  useEffect(() => {
+    const askFirst = (/** @type {Event} */ event) => secret && event.preventDefault();
+    addEventListener('beforeunload', askFirst);
+    return () => removeEventListener('beforeunload', askFirst);
+  }, [secret]);
   const offer =
     secret &&
     html`<p>${secretUse(change, secret.file)}</p>

@@ -1,13 +1,13 @@
 // The dialogs that show steps for the command line, and that wait until it is known which dialog a task needs.
 import { html, Loading, Trouble } from '../ui.js';
-import { Copy } from '../deploy/preview.js';
+import { Command } from '../parts/controls.js';
 import { Dialog } from '../dialog.js';
 
 /** @typedef {import('./commands.js').Step} Step */
 
 /** @param {Step} step @returns {Content} */
 function stepContent({ says, text, or }) {
-  const command = html`<div class="copyable"><code>${text}</code><${Copy} text=${text} /></div>`;
+  const command = html`<${Command} text=${text} />`;
   return html`${says}${text && command}${or && html`<div class="otherwise">${stepContent(or)}</div>`}`;
 }
 
