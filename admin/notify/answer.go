@@ -67,9 +67,11 @@ func (a Answer) Advice(format string) string {
 	return advice
 }
 
+// whereToChange ends an advice to change a receiver.
+const whereToChange = " on the console's Settings page, or else on all nodes, and reload them."
+
 // receiverAdvice is Advice for a receiver that the server reaches directly.
 func (a Answer) receiverAdvice(format string) string {
-	const reload = " on all nodes, and reload them."
 	switch {
 	case format == config.FormatEmail:
 		return a.mailAdvice()
@@ -85,15 +87,15 @@ func (a Answer) receiverAdvice(format string) string {
 	case a.Status >= 500, a.Status == http.StatusRequestTimeout:
 		return "The problem is at the receiver, or at a proxy in front of it. Check its status or its log."
 	case a.Status < 400:
-		return "The server doesn't follow redirects. Set the final URL" + reload
+		return "The server doesn't follow redirects. Set the final URL" + whereToChange
 	case format == config.FormatPagerDuty && a.Status != http.StatusNotFound:
-		return "Check the integration key in routing_key_file, and the account's region. Correct them" + reload
+		return "Check the integration key and the account's region. Correct them" + whereToChange
 	case a.Status == http.StatusUnauthorized, a.Status == http.StatusForbidden:
-		return "The URL's secret is wrong or revoked, or isn't allowed to post there. Set a valid URL" + reload
+		return "The URL's secret is wrong or revoked, or isn't allowed to post there. Set a valid URL" + whereToChange
 	case a.Status == http.StatusNotFound, a.Status == http.StatusGone:
-		return "The URL is wrong, or its webhook or channel no longer exists. Set a valid URL" + reload
+		return "The URL is wrong, or its webhook or channel no longer exists. Set a valid URL" + whereToChange
 	}
-	return "The receiver rejects the request. Make sure that the format setting matches the service at this URL" + reload
+	return "The receiver rejects the request. Choose the format that matches the service at this URL" + whereToChange
 }
 
 // retryAfter returns the pause in the header Retry-After, from a second to maxRetryAfter, or 0 without a valid one.

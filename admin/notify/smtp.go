@@ -303,7 +303,7 @@ func mailSecretsOf(server *url.URL) (s secrets) {
 
 // mailAdvice is Advice for a mail.
 func (a Answer) mailAdvice() string {
-	const reload = " Correct the settings on all nodes, and reload them."
+	const reload = " Correct the receiver" + whereToChange
 	switch {
 	case a.partial && a.Status/100 != 5:
 		return "The other recipients got the email, and this one is retried for about 20 minutes. Check the mail server's log."

@@ -78,7 +78,8 @@ func (p settingsPage) awaitFile(dir, pattern string) string {
 func (p settingsPage) saveSecret(dir, name string) string {
 	p.t.Helper()
 	p.shows("Save it now.")
-	p.press(escape) // it must not discard the secret
+	p.press(escape)                                                          // it must not discard the secret
+	p.await(`!dispatchEvent(new Event('beforeunload', {cancelable: true}))`) // a reload asks first
 	p.downloads(dir)
 	p.button("Download")
 	file := p.awaitFile(dir, name)
@@ -117,9 +118,13 @@ func (p settingsPage) connectReceiver(host string) {
 	p.button("Add receiver…")
 	p.set("name", "chat")
 	p.set("url", receiver.URL+receiverSecret)
+	p.set("format", "email") // each type keeps what was typed for it
+	p.awaitValue("url", "")
+	p.set("format", "slack")
+	p.awaitValue("url", receiver.URL+receiverSecret)
 	p.button("Review")
 	p.confirm("Add receiver: chat")
-	p.shows("Slack · all alerts")
+	p.shows("Webhook · all alerts")
 	p.choose("Send test to chat")
 	p.shows("Test delivered")
 	p.await(says(`section[aria-label="Receivers"] table`, "delivered")) // a notification may follow the test

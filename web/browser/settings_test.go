@@ -247,9 +247,11 @@ func TestALeakedAdminTokenIsReplacedAlthoughANodeMissedAnApply(t *testing.T) {
 
 	t.Log("the admin's own session ends, but the new token stays on the screen")
 	p.await("!document.querySelector('.frame')")
+	p.shows("Your session has ended.")
 	token := readSecret(t, p.saveSecret(t.TempDir(), "admin-token"))
 	b.signIn(c.nodes[2], token)
-	openSettings(b, token, timeout).shows("ticketing apply BUNDLE")
+	openSettings(b, token, timeout).click(".reminder summary")
+	b.awaitText("ticketing apply BUNDLE")
 }
 
 func TestOverviewWarnsAboutANodeThatReadsItsOwnTokens(t *testing.T) {

@@ -1,6 +1,7 @@
 // The part of the Cluster page that manages an appliance. It works without a leader.
 import { html, Empty } from './ui.js';
 import { bytes, moment } from './format.js';
+import { Menu } from './parts/controls.js';
 import { answered, useApi } from './parts/data.js';
 import { table } from './parts/table.js';
 
@@ -23,7 +24,8 @@ export function Appliance({ id, onAct }) {
         {
           name: 'Actions',
           kind: 'actions',
-          cell: (b) => html`<button type="button" class="small" onClick=${() => onAct(download(b))}>Download…</button>`,
+          cell: (b) =>
+            html`<button type="button" class="small quiet" onClick=${() => onAct(download(b))}>Download…</button>`,
         },
       ],
     }),
@@ -32,10 +34,12 @@ export function Appliance({ id, onAct }) {
     <header>
       <h2>${id ? `Appliance of node ${id}` : 'This appliance'}</h2>
       <span>
-        <button type="button" onClick=${() => onAct(support(id))}>Support archive…</button>
-        ${id && html`<button type="button" onClick=${() => onAct(configure(id))}>Configure appliance…</button> `}
         <button type="button" onClick=${() => onAct(update(id))}>Update appliance…</button>
-        <button type="button" onClick=${() => onAct(restart(id))}>Restart…</button>
+        <${Menu} label="More actions for the appliance" small>
+          <button type="button" onClick=${() => onAct(support(id))}>Support archive…</button>
+          ${id && html`<button type="button" onClick=${() => onAct(configure(id))}>Configure appliance…</button>`}
+          <button type="button" class="danger" onClick=${() => onAct(restart(id))}>Restart…</button>
+        <//>
       </span>
     </header>
     ${list}
@@ -112,6 +116,7 @@ const download = (b) => ({
   body: { id: b.id },
   button: 'Download backup',
   done: 'Backup downloaded.',
+  harmless: true,
   file: `locks-${b.saved.slice(0, 10)}.snapshot`,
   says: html`<p>
     The file contains the locks of ${b.saved.slice(0, 10)} with their holders.

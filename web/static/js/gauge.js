@@ -52,6 +52,5 @@ export function Gauge({ of: limit }) {
       <i style=${{ width: `${Math.min(100, (100 * limit.in_use) / limit.limit)}%` }}></i>
       ${marks.map((left) => html`<span class="mark" style=${{ left }}></span>`)}
     </div>
-    <div class="marks" aria-hidden="true">${marks.map((left) => html`<span style=${{ left }}>${left}</span>`)}</div>
   </div>`;
 }

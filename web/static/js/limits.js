@@ -48,15 +48,16 @@ function Rejected({ of: { rejected, totals_since: since } }) {
     columns: [
       { name: 'Reason', cell: (id) => rejectionOf(id).name },
       { name: 'Count', kind: 'num', cell: (id) => html`<b>${count(rejected[id] ?? 0)}</b>` },
-      {
-        name: 'Description',
-        kind: 'prose',
-        from: 'tablet',
-        cell: (id) => `${rejectionOf(id).why} ${rejectionOf(id).advice}`,
-      },
+      { name: 'Description', kind: 'prose', from: 'tablet', cell: description },
     ],
   });
   return html`<section class="card flush below"><header><h2>Rejected requests</h2>
     <span class="muted">since ${since ? html`<${Time} at=${since}/>` : 'the leader started'}</span>
   </header>${rows}</section>`;
+}
+
+/** Says why requests were rejected and what to do, with the names of settings as code. @param {string} id */
+function description(id) {
+  const { why, advice } = rejectionOf(id);
+  return `${why} ${advice}`.split(/((?:\w+\.)?\w+_\w+)/).map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
 }

@@ -67,7 +67,7 @@ function expiry({ certificate }) {
 
 /** Says why figures are unknown. @param {{of: Nodes}} props */
 export function UnknownVitals({ of: { data, problem } }) {
-  if (problem) return html`<p class="unknown">The nodes’ figures are unknown: ${problem.message}</p>`;
+  if (problem) return html`<p class="unknown">The nodes’ figures are unknown: ${problem.message}.</p>`;
   const failed = data?.nodes.filter((node) => node.error) ?? [];
   return failed.map(
     ({ id, error }) => html`<p class="unknown">Figures of node ${id} are unknown, because ${error}.</p>`,

@@ -3,9 +3,11 @@ import { html, Title, Badge } from '../ui.js';
 import { Appliance } from '../appliance.js';
 import { Appliances } from '../appliance-state.js';
 import { Commits } from '../commits.js';
+import { counted } from '../contention/text.js';
 import { ActionDialog, useAction } from '../dialog.js';
 import { count, duration, moment } from '../format.js';
 import { Limits } from '../limits.js';
+import { Menu, Warning } from '../parts/controls.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { chosenRange } from '../parts/range.js';
@@ -37,14 +39,17 @@ export function Cluster() {
   const clustered = answer.data?.clustered;
   const hasLeader = answer.data && !(clustered && !answer.data.leader); // without a leader, all actions would fail
   const addMember = () => openChange({ action: add });
-  const actions = html`${clustered && html`<button type="button" onClick=${addMember}>Add member…</button>`}
-    ${durable && html`<button type="button" onClick=${() => openDialog(snapshot)}>Download backup…</button>`}
-    <button type="button" class="danger" onClick=${() => openDialog(drain(id))}>
-      Drain ${id ? `node ${id}` : 'this server'}…
-    </button>`;
-  const drainingNote = html`<div class="banner">
-    ${id ? `Node ${id}` : 'This server'} is draining. It does not serve clients until it is restarted.
-  </div>`;
+  const backup = html`<button type="button" onClick=${() => openDialog(snapshot)}>Download backup…</button>`;
+  const actions = html`${durable && backup}
+    <${Menu}>
+      ${clustered && html`<button type="button" onClick=${addMember}>Add member…</button>`}
+      <button type="button" class="danger" onClick=${() => openDialog(drain(id))}>
+        Drain ${id ? `node ${id}` : 'this server'}…
+      </button>
+    <//>`;
+  const drainingNote = html`<${Warning} says="${id ? `Node ${id}` : 'This server'} is draining.">
+    <p>It doesn’t serve clients until you restart it.</p>
+  <//>`;
   const content = answered(answer, (d) =>
     d.clustered
       ? html`<${Members} of=${d} nodes=${nodes} onAct=${openDialog} onChange=${openChange} />`
@@ -116,6 +121,7 @@ function Single({ nodes, durable }) {
 /** @param {{of: Api.Cluster, nodes: Nodes, onAct: OnAct, onChange: OnChange}} props */
 function Members({ of: d, nodes, onAct, onChange }) {
   const { spare, ill } = clusterHealth(d);
+  const total = d.members.length;
   const mayAct = hasRole('admin') && d.leader !== '';
   const list = table({
     label: 'Members',
@@ -124,16 +130,15 @@ function Members({ of: d, nodes, onAct, onChange }) {
     columns: [
       { name: 'Node', class: 'subject', title: (m) => m.reason, cell: nodeCell },
       ...vitalColumns(nodes, true),
-      mayAct && { name: 'Actions', kind: 'actions', cell: (m) => memberActions(m, onAct, onChange) },
+      mayAct && { name: 'Actions', kind: 'actions', cell: (m) => memberActions(m, total, onAct, onChange) },
     ],
   });
-  const total = d.members.length;
   return html`<section class="card flush node-list blocks">
     <header>
       <h2>${d.leader ? `${total - ill.length} of ${total} nodes healthy now` : 'No leader'}</h2>
       <${Badge} kind=${spareTone(spare)}>${spareText(spare)}</${Badge}>
       <span class="muted">as seen by ${d.self}</span>
-      <a class="more" href=${pastLink()}>Show past leaders and outages</a>
+      <a class="more" href=${pastLink()}>Past leaders and outages</a>
     </header>
     ${list}
     <${UnknownVitals} of=${nodes} />
@@ -167,18 +172,22 @@ function spareTone(spare) {
 
 /** @param {Api.Member} m */
 function nodeCell(m) {
-  const lags = m.health !== 'healthy' && !down(m) && m.lag > 0;
-  const notes = [m.role === 'nonvoter' && 'non-voter', lags && `${count(m.lag)} log entries behind`].filter(Boolean);
-  return html`<b>${m.id}</b> ${state(m)}${notes.length > 0 && html`<div class="muted detail">${notes.join(', ')}</div>`}`;
+  const lag = m.health === 'behind' && m.lag > 0 && `${counted(m.lag, 'change')} behind`;
+  const notes = [m.client, m.role === 'nonvoter' && 'non-voter', lag].filter(Boolean);
+  return html`<b>${m.id}</b> ${state(m)}<div class="muted detail">${notes.join(' · ')}</div>`;
 }
 
-/** @param {Api.Member} m @param {OnAct} onAct @param {OnChange} onChange */
-function memberActions(m, onAct, onChange) {
+/** @param {Api.Member} m @param {number} total members @param {OnAct} onAct @param {OnChange} onChange */
+function memberActions(m, total, onAct, onChange) {
   const canLead = m.role === 'voter' && m.health === 'healthy';
   const canVote = m.role === 'nonvoter';
-  return html`${canLead && html`<button type="button" class="small" onClick=${() => onAct(transfer(m))}>Make leader…</button> `}
-    ${canVote && html`<button type="button" class="small" onClick=${() => onAct(promote(m))}>Promote to voter…</button> `}
-    <button type="button" class="small danger" onClick=${() => onChange({ action: remove(m), leaving: m.id })}>Remove…</button>`;
+  const leave = () => onChange({ action: remove(m), leaving: m.id });
+  const vote = html`<button type="button" class="small" onClick=${() => onAct(promote(m))}>Promote to voter…</button> `;
+  return html`${canVote && vote}
+    <${Menu} label="Actions for node ${m.id}" small>
+      ${canLead && html`<button type="button" onClick=${() => onAct(transfer(m))}>Make leader…</button>`}
+      ${total > 1 && html`<button type="button" class="danger" onClick=${leave}>Remove…</button>`}
+    <//>`;
 }
 
 /** @type {Record<string, {kind: 'ok' | 'warn' | 'bad' | '', text: string}>} */
@@ -263,10 +272,10 @@ const add = {
   done: 'Node added as a non-voter. Start it, then promote it when it is healthy.',
   says: html`<p>The new node joins as a non-voter and receives all data. Choose an ID that this cluster has never used.</p>`,
   fields: [
-    { name: 'id', label: 'Node ID', hint: 'cluster.node_id of the new node' },
-    { name: 'raft', label: 'Cluster address', hint: 'host:port, for the other nodes (raft)' },
-    { name: 'client', label: 'Client address', hint: 'host:port, exactly as clients write it' },
-    { name: 'admin', label: 'Console address', hint: 'host:port, optional', optional: true },
+    { name: 'id', label: 'Node ID', hint: 'As in the new node’s configuration file.' },
+    { name: 'raft', label: 'Cluster address', hint: 'The host and port for the other nodes, such as 10.0.0.4:5226.' },
+    { name: 'client', label: 'Client address', hint: 'The host and port, exactly as clients write them.' },
+    { name: 'admin', label: 'Console address', hint: 'The host and port. You can leave it empty.', optional: true },
   ],
 };
 const snapshot = {
@@ -276,6 +285,7 @@ const snapshot = {
   button: 'Download',
   done: 'Backup downloaded.',
   file: 'locks.snapshot',
+  harmless: true,
   says: html`<p>
     The backup is a snapshot file with the held locks and the job records.
     To restore it into a new cluster, use <code>ticketing snapshot restore</code>.

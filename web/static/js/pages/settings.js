@@ -4,6 +4,7 @@ import { html, Badge, Title } from '../ui.js';
 import { postSlow } from '../api.js';
 import { isTrial, Trial } from '../appliance-state.js';
 import { Dialog, save } from '../dialog.js';
+import { Command, Warning } from '../parts/controls.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { ChangeDialog, CommandDialog, unreadOutcome } from '../settings/change.js';
@@ -31,7 +32,7 @@ const metricsUser = 'prometheus';
 
 export function Settings() {
   useNoFeed();
-  const denied = html`<div class="banner" role="alert">Only users with the admin role can see the settings.</div>`;
+  const denied = html`<${Warning} tone="info" says="Only users with the admin role can see the settings." />`;
   return html`<${Title} title="Settings" question="Who has access, and what is configured" />
     ${hasRole('admin') ? html`<${AdminView} />` : denied}`;
 }
@@ -140,7 +141,7 @@ function copy({ unreachable }) {
     harmless: true,
     says: html`<p>The file contains the client tokens and the receivers’ secrets. <b>Store it as you store passwords.</b></p>
       <p>Before you rebuild the cluster, update your bundle from it:</p>
-      <pre class="raw wrapped">ticketing generate pull BUNDLE --from FILE</pre>
+      <${Command} text="ticketing generate pull BUNDLE --from FILE" />
       ${unreachable.length > 0 && gap}`,
     read: saveCopy,
   };

@@ -3,10 +3,12 @@ import { useState, useEffect } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { get, Problem, signIn } from '../api.js';
 import { Explain } from '../explain.js';
+import { Command, Warning } from '../parts/controls.js';
 import { currentPage, loadSession, route } from '../state.js';
 import { keepWantedPage } from '../signin/link.js';
 import { NoGrant } from '../signin/no-grant.js';
 import { goToProvider, progress, signInAutomatically, stopAutomaticSignIn } from '../signin/provider.js';
+import { readSecret } from '../signin/secret.js';
 
 /** How long the page waits before it asks an unreachable server again, in ms. */
 const retryTime = 2000;
@@ -103,19 +105,22 @@ export function SignIn() {
   const { sent } = progress.value;
   if (sent) return html`<main class="signin explains" id="main">${brand}<${NoGrant} sent=${sent} />${help}</main>`;
 
-  const usedLink = html`<div class="banner" role="alert">
-    This sign-in link has expired or was already used. <small>To get a new one, run ticketing admin link on the server.</small>
+  const isLinkUsed = currentPage().path === '/signin';
+  const hasEnded = readSecret() !== ''; // a sign-out removes the secret
+  const notice = isLinkUsed
+    ? html`<${Warning} says="This sign-in link has expired or was already used." />`
+    : hasEnded && html`<${Warning} tone="info" says="Your session has ended. Sign in again to continue." />`;
+  const aboutLinks = html`<div class="about-links">
+    <p class="muted">If the server has no admin tokens, get a one-time sign-in link on its host:</p>
+    <${Command} text="ticketing admin link" />
   </div>`;
-  const aboutLinks = html`<p class="muted">
-    If the server has no admin tokens, run <code>ticketing admin link</code> on its host to get a one-time sign-in link.
-  </p>`;
   return html`<main class="signin" id="main">
-    ${brand} ${currentPage().path === '/signin' && usedLink}
+    ${brand} ${notice && html`<div role="alert">${notice}</div>`}
     <div class="card">
       <h1>Sign in</h1>
       ${issuer && html`<${ProviderButton} issuer=${issuer} />`}
       <${CredentialForm} isSecond=${issuer !== ''} wantsCode=${wantsCode} />
     </div>
-    ${!issuer && !wantsCode && aboutLinks} ${help}
+    ${(isLinkUsed || (!issuer && !wantsCode)) && aboutLinks} ${help}
   </main>`;
 }

@@ -9,8 +9,9 @@ import { prefixText } from './words.js';
 
 /** @param {{title: string, button?: string, onClick: () => void, children: Content}} props */
 export function SideCard({ title, button, onClick, children }) {
+  const action = html`<button type="button" class="small quiet" onClick=${onClick}>${button}</button>`;
   return html`<section class="card" aria-label=${title}>
-    <header><h2>${title}</h2>${button && html`<button type="button" class="small" onClick=${onClick}>${button}</button>`}</header>
+    <header><h2>${title}</h2>${button && action}</header>
     ${children}
   </section>`;
 }

@@ -3,9 +3,10 @@ import { useState } from '../../vendor/hooks.mjs';
 import { html, Badge, Name } from '../ui.js';
 import { postSlow, Problem } from '../api.js';
 import { day, keyText } from '../format.js';
+import { Advice, Menu, Original } from '../parts/controls.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
-import { session } from '../state.js';
+import { refreshHealth, session } from '../state.js';
 import {
   connectionsText,
   formatNames,
@@ -33,11 +34,16 @@ function List({ title, about, add, open, children }) {
 
 /** @param {string} label @param {Request} request @param {Props['open']} open */
 function rowButton(label, request, open) {
-  const tone = request.kind.startsWith('remove') ? 'removes' : '';
+  const tone = request.kind.startsWith('remove') ? 'danger' : '';
   const user = rotatedUser(request);
   const subject = user ? `the token of ${user}` : request.name;
   return html`<button type="button" class="small ${tone}" aria-label="${label} ${subject}"
     onClick=${() => open(request)}>${label}…</button>`;
+}
+
+/** @param {string} name @param {Content[]} buttons */
+function rowMenu(name, ...buttons) {
+  return html`<${Menu} label="Actions for ${name}" small>${buttons}<//>`;
 }
 
 /** @param {string} name @param {Content} detail */
@@ -86,8 +92,11 @@ export function ClientTokens({ of, open, editable }) {
   /** @param {Api.InventoryToken} token */
   const buttons = (token) => [
     successorOf(token) && rowButton('Finish rotation', { kind: 'finish-rotation', name: token.name }, open),
-    (editable || !successorOf(token)) && rowButton('Rotate', { kind: 'rotate-token', name: token.name }, open),
-    rowButton('Revoke', { kind: 'remove-client', name: token.name }, open),
+    rowMenu(
+      token.name,
+      (editable || !successorOf(token)) && rowButton('Rotate', { kind: 'rotate-token', name: token.name }, open),
+      rowButton('Revoke', { kind: 'remove-client', name: token.name }, open),
+    ),
   ];
   const list = table({
     label: 'Client tokens',
@@ -102,7 +111,7 @@ export function ClientTokens({ of, open, editable }) {
     ],
   });
   const add = { kind: 'add-client', name: '' };
-  return html`<${List} title="Client tokens" about="Applications need one to acquire locks" add=${add} open=${open}>
+  return html`<${List} title="Client tokens" about="Programs need one to acquire locks" add=${add} open=${open}>
     ${list}${of.client_tokens && gaps(of)}
   <//>`;
 }
@@ -111,11 +120,12 @@ export function ClientTokens({ of, open, editable }) {
 export function Users({ of: { users = [], changed_by: changedBy }, open }) {
   /** @param {Api.InventoryUser} user */
   const buttons = (user) => {
-    if (user.grant) return rowButton('Change', { kind: 'edit', name: user.name }, open);
-    return [
+    if (user.grant) return rowMenu(user.name, rowButton('Change', { kind: 'edit', name: user.name }, open));
+    return rowMenu(
+      user.name,
       changedBy !== 'files' && rowButton('Rotate', { kind: 'rotate-token', name: userPrefix + user.name }, open),
       !isMe(user) && rowButton('Remove', { kind: 'remove-user', name: user.name }, open),
-    ];
+    );
   };
   /** @param {Api.InventoryUser} user */
   const rights = ({ role, manages }) => html`<${Badge}>${role}<//>
@@ -164,8 +174,11 @@ function testResult({ receiver, busy, error, answer, advice }) {
   if (busy) return html`<p class="remark">Sending a test to ${receiver}…</p>`;
   if (!error)
     return html`<p class="remark"><${Badge} kind="ok">Test delivered<//> The receiver ${receiver} accepted it.</p>`;
-  const details = [answer, advice].map((text) => text && html`<small>${text}</small>`);
-  return html`<p class="remark"><${Badge} kind="bad">Test failed<//> ${receiver}: ${error}${details}</p>`;
+  return html`<div class="remark">
+    <p><${Badge} kind="bad">Test failed<//> The receiver ${receiver} didn’t accept it.</p>
+    <${Advice} text=${advice} />
+    <${Original} text=${[error, answer].filter(Boolean).join('\n')} />
+  </div>`;
 }
 
 /** @param {Props & {reload: () => void}} props */
@@ -176,6 +189,7 @@ export function Receivers({ of, open, reload }) {
     setTested({ receiver, busy: true });
     setTested(await sendTest(receiver));
     reload();
+    refreshHealth();
   };
   /** A test's result says nothing about the changed receiver. @param {Request} request */
   const edit = (request) => {
@@ -186,27 +200,23 @@ export function Receivers({ of, open, reload }) {
   const delivery = ({ last_delivery: last }) => {
     if (!last) return noRecord(of);
     const what = last.test ? 'test ' : '';
-    const failure = html`<${Badge} kind="bad">${what}failed<//><small>${last.error}</small>`;
+    const failure = html`<${Badge} kind="bad">${what}failed<//><${Original} text=${last.error} />`;
     return html`<${Time} at=${last.at} /> ${last.error ? failure : html`<${Badge} kind="ok">${what}delivered<//>`}`;
   };
   /** @param {Api.InventoryReceiver} receiver */
-  const buttons = ({ name, format, namespaces, to, from }) => [
-    html`<button type="button" class="small" aria-label="Send test to ${name}" disabled=${tested?.busy}
-      onClick=${() => test(name)}>Send test</button>`,
-    format &&
-      rowButton(
-        'Change',
-        /** @type {Request} */ ({ kind: 'change-receiver', name, format, namespaces, to, from }),
-        edit,
-      ),
-    format && rowButton('Remove', { kind: 'remove-receiver', name }, edit),
-  ];
+  const buttons = ({ name, format, namespaces, to, from }) => {
+    const change = /** @type {Request} */ ({ kind: 'change-receiver', name, format, namespaces, to, from });
+    const remove = rowButton('Remove', { kind: 'remove-receiver', name }, edit);
+    return html`<button type="button" class="small" aria-label="Send test to ${name}" disabled=${tested?.busy}
+      onClick=${() => test(name)}>Send test</button>
+      ${format && rowMenu(name, rowButton('Change', change, edit), remove)}`;
+  };
   const list = table({
     label: 'Receivers',
     box: false,
     rows: of.receivers ?? [],
     rowKey: (r) => r.name,
-    empty: remark('No notifications are set up. Add a receiver for Slack, Teams, PagerDuty, Alertmanager or email.'),
+    empty: remark('No notifications are set up. You can send them to Slack, Teams, PagerDuty, email or a webhook.'),
     columns: [
       { name: 'Name', cell: (r) => named(r.name, destinationText(r)) },
       { name: 'Last delivery', cell: delivery },

@@ -1,5 +1,6 @@
 // Reminds admins to resolve conflicting changes, update the remaining nodes, and save a copy.
 import { html } from '../ui.js';
+import { Advice, Warning } from '../parts/controls.js';
 import { useApi } from '../parts/data.js';
 import { hasRole, href, overview, thisNode } from '../state.js';
 import { nodesText } from './words.js';
@@ -62,7 +63,7 @@ function remindersOf(status) {
       says: 'The latest settings exist only on the nodes.',
       hint:
         'If all disks are lost, your old bundle undoes every change and revocation. ' +
-        'Download a copy, or run ticketing generate pull.',
+        'Download a copy, or update your bundle: ticketing generate pull BUNDLE',
       action: 'copy',
     });
   }
@@ -71,8 +72,8 @@ function remindersOf(status) {
 
 /** @param {Reminder} reminder @param {Content} button */
 function banner({ says, hint, bad }, button) {
-  return html`<div class="banner reminder ${bad ? 'bad' : ''}" role="status">
-    <div><span class="says">${says}</span><small>${hint}</small></div>${button}
+  return html`<div class="reminder ${bad ? 'bad' : ''}" role="status" key=${says}>
+    <${Warning} says=${says} tone=${bad ? 'bad' : 'warn'}><${Advice} text=${hint} /><//>${button}
   </div>`;
 }
 

@@ -3,7 +3,7 @@ import { count, keyText } from '../format.js';
 
 /** @type {Record<string, string>} */
 export const formatNames = {
-  slack: 'Slack',
+  slack: 'Webhook',
   teams: 'Teams',
   pagerduty: 'PagerDuty',
   alertmanager: 'Alertmanager',
