@@ -70,6 +70,8 @@ type Config struct {
 	// sources has the keys that are set. A section in the file is a key too.
 	sources map[string]source
 	merged  Merged // nil for a single file
+
+	httpIsOptional bool
 }
 
 // TLS has the files for client connections.
@@ -81,7 +83,7 @@ type TLS struct {
 
 // HTTP configures the HTTP API for locks. It uses the client tokens and section [tls].
 type HTTP struct {
-	Listen         string `toml:"listen" value:"HOST:PORT" help:"address on which clients can acquire locks over HTTP, such as 127.0.0.1:5227; without it, the HTTP API is off"`
+	Listen         string `toml:"listen" value:"HOST:PORT" help:"address on which clients can acquire locks over HTTP, such as 127.0.0.1:5227; without it, the HTTP API is off, unless the server has neither a configuration file nor any other address"`
 	MaxConnections int    `toml:"max_connections" value:"N" help:"maximum number of connections to the HTTP API, 4 to 8192; requests that are waiting for a lock can use at most three quarters of them"`
 }
 

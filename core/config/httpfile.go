@@ -3,6 +3,7 @@ package config
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -32,6 +33,23 @@ func (c *checker) loadHTTPFile(configFile string) {
 	}
 	c.HTTP.Listen = listen
 }
+
+// openHTTPIfBare gives a server without a file and without any address the HTTP API on loopback, because three of the
+// libraries need it. A file leaves it off, so that deleting a package's httpFileExt file turns it off.
+func (c *checker) openHTTPIfBare(from Sources) {
+	isChosen := func(name string) bool {
+		_, isSet := c.sources[name]
+		return isSet
+	}
+	hasAddress := slices.ContainsFunc([]string{"listen", "admin.listen", "http.listen"}, isChosen)
+	if from.File == "" && from.Data == nil && !hasAddress && !c.Clustered() {
+		c.HTTP.Listen, c.httpIsOptional = loopbackAddr(DefaultHTTPPort), true
+	}
+}
+
+// HTTPIsOptional reports whether nobody has asked for the HTTP API, so that the server should start without it if its
+// port is taken.
+func (c *Config) HTTPIsOptional() bool { return c.httpIsOptional }
 
 // listensOn reports whether the lock port or the console occupies an address.
 func (c *checker) listensOn(text string) bool {

@@ -41,3 +41,24 @@ func TestHTTPFileIsOnlyADefaultOfItsSingleServer(t *testing.T) {
 		t.Errorf("an open port without tokens: got %v, want an error that names the file", err)
 	}
 }
+
+func TestOnlyABareServerOpensTheHTTPAPIByItself(t *testing.T) {
+	for name, c := range map[string]struct {
+		from       Sources
+		want       string
+		isOptional bool
+	}{
+		"bare":             {Sources{}, "127.0.0.1:5227", true},
+		"a data directory": {Sources{Flags: map[string]string{"data-dir": "data"}}, "127.0.0.1:5227", true},
+		"a lock port":      {Sources{Flags: map[string]string{"listen": "127.0.0.1:5225"}}, "", false},
+		"a console":        {Sources{Flags: map[string]string{"admin-listen": "127.0.0.1:1"}}, "", false},
+		"its own address":  {Sources{Flags: map[string]string{"http-listen": "127.0.0.1:5227"}}, "127.0.0.1:5227", false},
+		"a cluster":        {Sources{Flags: map[string]string{"cluster-node-id": "a"}}, "", false},
+		"an empty file":    {Sources{File: filepath.Join(t.TempDir(), "ticketing.toml"), Data: []byte{}}, "", false},
+	} {
+		got, _, _ := Load(c.from)
+		if got.HTTP.Listen != c.want || got.HTTPIsOptional() != c.isOptional {
+			t.Errorf("%s: got %q, optional: %v", name, got.HTTP.Listen, got.HTTPIsOptional())
+		}
+	}
+}

@@ -85,6 +85,7 @@ func Load(from Sources) (Config, Warnings, error) {
 		c.refuseUnprefixed(from.Env)
 	}
 	c.loadHTTPFile(from.File)
+	c.openHTTPIfBare(from)
 	c.loadTokens()
 	c.check()
 	c.notifications()

@@ -274,7 +274,7 @@ func TestVariablesWithoutPrefix(t *testing.T) {
 	}
 	c, _, err := Load(Sources{Env: env(append(others, "MAX_WAITERS", "7", "MAX_CONNECTIONS", "8", "TICKETING_MAX_CONNECTIONS", "9")...)})
 	want := Default()
-	want.MaxWaiters, want.MaxConnections = 7, 9
+	want.MaxWaiters, want.MaxConnections, want.HTTP.Listen = 7, 9, "127.0.0.1:5227"
 	if err != nil || c.Hash() != want.Hash() {
 		t.Errorf("got %+v, %v", c, err)
 	}

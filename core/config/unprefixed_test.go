@@ -15,7 +15,7 @@ func TestUnprefixedVariablesAreRefusedWithoutTheirTwin(t *testing.T) {
 			!strings.Contains(faults[0].Text, a.New+",") {
 			t.Fatalf("%s: got %v", a.Old, err)
 		}
-		if c.Hash() != Default().Hash() || strings.Contains(err.Error(), value) {
+		if c.Hash() != bareHash() || strings.Contains(err.Error(), value) {
 			t.Errorf("%s: the value is used or shown: %v", a.Old, err)
 		}
 		if notes := UnprefixedVariables(env(a.Old, value, a.New, "x")); notes != nil {
@@ -42,7 +42,13 @@ func TestVariablesOfOtherProgramsAreIgnored(t *testing.T) {
 		// systemd sets these for socket activation.
 		"LISTEN_FDS", "1", "LISTEN_PID", "1",
 	)})
-	if err != nil || warnings != nil || c.Hash() != Default().Hash() {
+	if err != nil || warnings != nil || c.Hash() != bareHash() {
 		t.Errorf("got %+v, warnings %v, error %v", c, warnings, err)
 	}
+}
+
+// bareHash returns the hash of a server without any setting.
+func bareHash() string {
+	c, _, _ := Load(Sources{})
+	return c.Hash()
 }

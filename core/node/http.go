@@ -17,9 +17,15 @@ import (
 )
 
 // listenHTTP opens the port of the HTTP API, if that is on.
-func (n *Node) listenHTTP(ctx context.Context, addr string) (err error) {
-	if addr != "" {
-		n.httpListener, err = server.Listen(ctx, addr)
+func (n *Node) listenHTTP(ctx context.Context, cfg *config.Config) (err error) {
+	if cfg.HTTP.Listen == "" {
+		return nil
+	}
+	n.httpListener, err = server.Listen(ctx, cfg.HTTP.Listen)
+	if err != nil && cfg.HTTPIsOptional() {
+		n.log.Warn("cannot serve the HTTP API, which Python, Java and Node.js need; choose another port with --http-listen",
+			"error", err)
+		return nil
 	}
 	return err
 }
@@ -86,10 +92,11 @@ type Clients struct {
 }
 
 // Clients returns the connections of both ports for clients.
-func (n *Node) Clients() Clients { return Clients{n.server, n.http, connectionLimit(n.config.Load())} }
+func (n *Node) Clients() Clients { return Clients{n.server, n.http, n.connectionLimit()} }
 
-func connectionLimit(cfg *config.Config) int {
-	if cfg.HTTP.Listen == "" {
+func (n *Node) connectionLimit() int {
+	cfg := n.config.Load()
+	if n.httpListener == nil {
 		return cfg.MaxConnections
 	}
 	return cfg.MaxConnections + cfg.HTTP.MaxConnections

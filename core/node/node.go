@@ -119,20 +119,21 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		return nil, err
 	}
 	n.config.Store(&cfg)
-	withoutPlace := 2 * cfg.MaxConnections / wire.UnauthenticatedShare // they wait for one, or have just lost it
-	raiseFileLimit(connectionLimit(&cfg)+withoutPlace, n.log)
-	// A cluster node listens later, but reports now if the address is in use.
-	listener, err := server.Listen(ctx, cfg.Listen)
+	listener, err := listenOrCheck(ctx, &cfg)
 	if err != nil {
 		return nil, err
 	}
-	if err := n.listenHTTP(ctx, cfg.HTTP.Listen); err != nil {
-		listener.Close()
-		return nil, err
+	err = n.listenHTTP(ctx, &cfg)
+	if err == nil {
+		withoutPlace := 2 * cfg.MaxConnections / wire.UnauthenticatedShare // they wait for one, or have just lost it
+		raiseFileLimit(n.connectionLimit()+withoutPlace, n.log)
+		err = n.startService(ctx, cfg, o)
 	}
-	if err := n.startService(ctx, cfg, o); err != nil {
-		if listener.Close(); n.httpListener != nil {
-			n.httpListener.Close()
+	if err != nil {
+		for _, l := range []net.Listener{listener, n.httpListener} {
+			if l != nil {
+				l.Close()
+			}
 		}
 		return nil, err
 	}
@@ -157,7 +158,6 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 	})
 	n.startHTTP(cfg, o, listenerTLS, adopt, handshake)
 	if n.cluster != nil {
-		listener.Close()
 		n.cluster.start(n.service)
 		go n.serveWhenReady(cfg.Listen, o.Signs.Serving)
 		return n, nil
@@ -165,6 +165,15 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 	n.serve(listener)
 	n.log.Info("locks are kept in memory and are lost on restart; to keep them, start the server without --in-memory")
 	return n, nil
+}
+
+// listenOrCheck opens the client port of a server in memory. Any other server listens once it is ready, so it gets no
+// listener yet, but an error if its address can't be used.
+func listenOrCheck(ctx context.Context, cfg *config.Config) (net.Listener, error) {
+	if cfg.Clustered() || cfg.Durable() {
+		return nil, server.CheckAddress(ctx, cfg.Listen)
+	}
+	return server.Listen(ctx, cfg.Listen)
 }
 
 func (n *Node) explainTLS(err error) error { return certs.Explain(err, certs.Served(n.tls.Load())) }

@@ -147,6 +147,29 @@ func TestStartNamesThePortInUse(t *testing.T) {
 	}
 }
 
+func TestABareServerStartsWithoutTheHTTPAPIIfItsPortIsTaken(t *testing.T) {
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer taken.Close()
+	for addr, hasHTTP := range map[string]bool{taken.Addr().String(): false, "127.0.0.1:0": true} {
+		cfg, _, err := config.Load(config.Sources{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		cfg.Listen, cfg.HTTP.Listen = "127.0.0.1:0", addr // in place of the default ports
+		n, err := node.Start(t.Context(), cfg, node.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := n.HTTPAddr(); (got != nil) != hasHTTP {
+			t.Errorf("%s: the HTTP API is at %v", addr, got)
+		}
+		shut(t, n)
+	}
+}
+
 func TestCloseAnswersWaitersBusy(t *testing.T) {
 	n, log, _ := start(t, map[string]string{})
 	c := dialRaw(t, n.Addr().String(), "")
