@@ -121,6 +121,7 @@ type listing struct {
 	found   Counts // nil without a text
 	failed  Counts // nil unless the filter's state is Failing
 	items   []item // in the filter's order
+	causes  Causes // of the first page, so that the history is read only once
 }
 
 // covers reports whether a job counts for the States of a list.
@@ -207,7 +208,8 @@ type Pager struct {
 	listings map[Filter]*listing
 }
 
-// Page returns a page. Its rows are current. Which jobs match, and their counts, may be as old as the first page.
+// Page returns a page. Its rows are current. Which jobs match, their counts and the causes in the history may be as old
+// as the first page.
 func (p *Pager) Page(records Records, q Query, now time.Time) (List, error) {
 	after, isCursor := placeAt(q.After)
 	switch {
@@ -220,6 +222,7 @@ func (p *Pager) Page(records Records, q Query, now time.Time) (List, error) {
 	l := p.continued(q, now)
 	if l == nil {
 		l = q.apply(records.Statuses(), now)
+		l.causes = q.Causes
 	}
 	rest := l.items
 	if q.After != "" {
@@ -245,9 +248,9 @@ func (p *Pager) Page(records Records, q Query, now time.Time) (List, error) {
 		switch {
 		case record == nil:
 		case q.Grouped:
-			list.Entries = append(list.Entries, it.entry(record, Explained(record, now, q.Causes)))
+			list.Entries = append(list.Entries, it.entry(record, Explained(record, now, l.causes)))
 		default:
-			list.Rows = append(list.Rows, Explained(record, now, q.Causes))
+			list.Rows = append(list.Rows, Explained(record, now, l.causes))
 		}
 	}
 	return list, nil
