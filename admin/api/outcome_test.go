@@ -90,8 +90,11 @@ func TestHistoryNamesWhoElseReleased(t *testing.T) {
 			{"", "", "10.0.0.1:2", false}, {"web", "web", "10.0.0.1:2", false}, {"a web[1]", "a web[1]", "10.0.0.2:1", false},
 			{"", "", "10.0.0.2:1", true}, {"web", "web", "10.0.0.2:1", true}, {"a web[1]", "a web[2]", "10.0.0.1:2", true},
 		} {
-			w.acquire(w.sessionOf(c.holder, "10.0.0.1:1"), "k", 0)
-			w.service.Release(w.sessionOf(c.by, c.address), "k", uint64(100+i))
+			holder, releaser := w.sessionOf("", "10.0.0.1:1"), w.sessionOf("", c.address)
+			w.service.Identify(holder, c.holder)
+			w.service.Identify(releaser, c.by)
+			w.acquire(holder, "k", 0)
+			w.service.Release(releaser, "k", uint64(100+i))
 			if got := w.past("k"); (got.ReleasedBy == events.Client{Client: c.by, Address: c.address}) != c.named {
 				t.Errorf("%+v: got %+v", c, got)
 			}

@@ -96,8 +96,11 @@ func TestObserverEvents(t *testing.T) {
 			t.Errorf("got %d acquires and the duplicates %v, want 6 and none", len(rec.acquires), rec.duplicates)
 		}
 		if want := []ReleaseEvent{
-			{Key: "a", Current: true, End: released, By: holder, Lease: 10 * time.Second, Unrenewed: 5 * time.Second},
-			{Key: "a", Current: false, End: End{Token: 1, At: at(5)}, By: holder},
+			{
+				Key: "a", Current: true, End: released, By: holder, TokenName: "holder",
+				Lease: 10 * time.Second, Unrenewed: 5 * time.Second,
+			},
+			{Key: "a", Current: false, End: End{Token: 1, At: at(5)}, By: holder, TokenName: "holder"},
 			{Key: "a", Current: false, End: End{Token: 2, At: at(15)}},
 		}; !slices.Equal(rec.releases, want) {
 			t.Errorf("releases: got %+v, want %+v", rec.releases, want)

@@ -39,7 +39,7 @@ func TestAnAdminChangesAClusterInTheConsole(t *testing.T) {
 	_, before := c.send(c.nodes['c'].AdminURL+"/api/v1/settings/preview", kim, map[string]any{"change": removal})
 	c.change('a', removal)
 	_, after := c.send(c.nodes['c'].AdminURL+"/api/v1/node", kim, nil)
-	wantParts(t, fmt.Sprint(before, after), "can't remove yourself", "not signed in")
+	wantParts(t, fmt.Sprint(before, after), "can't remove yourself", "invalid or expired admin token")
 	chat := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer chat.Close()
 	c.change('a', edit.Change{Kind: edit.AddReceiver, Name: "chat", URL: chat.URL + "/s3cret"})
