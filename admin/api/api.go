@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api/edit"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
@@ -44,8 +45,8 @@ func New(c Config) (*API, error) {
 // Stats returns the current state of the server.
 func (a *API) Stats() apitypes.Stats { return a.status.stats() }
 
-// Health returns the health as this node sees it. Only the leader knows all problems.
-func (a *API) Health() apitypes.Health { return a.status.health() }
+// Findings returns the findings about the server that notify.
+func (a *API) Findings() finding.List { return a.status.findings() }
 
 // Mine returns the keys of the namespaces that a user manages.
 func (a *API) Mine(u access.User) scope.Scope { return a.status.permits.mine(u) }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -197,6 +196,6 @@ func TestAttentionWarnsBeforeALimitRejects(t *testing.T) {
 		{Name: "acquires", Limit: 100, Use: 95, AcceptBelow: 75, RejectAt: 90, Rejecting: true},
 	}
 	collected := w.api.status.collectServer(&o.Stats, nil)
-	present := w.api.status.collectPresent(&o.Stats, collected, diagnosis.HealthOf(collected), nil)
-	w.wantItems(diagnosis.AttentionOf(present, scope.Scope{}, "fine"), "limit reached", "near a limit")
+	present := w.api.status.collectPresent(&o.Stats, collected, collected.Findings(), nil)
+	w.wantItems(present.Attention(scope.Scope{}, "fine"), "limit reached", "near a limit")
 }

@@ -57,12 +57,12 @@ func TestDamagedAuditLogIsReportedUntilABackupSucceeds(t *testing.T) {
 		w := newWorld(t)
 		w.api.BackupLog = new(backups.Log)
 		w.requestSnapshot("")
-		name, before := w.api.Audit.Name(), w.api.Health()
+		name, before := w.api.Audit.Name(), w.api.Findings().Health()
 		if err := os.Truncate(name, 0); err != nil {
 			t.Fatal(err)
 		}
 		code := w.requestSnapshot("")
-		h := w.api.Health()
+		h := w.api.Findings().Health()
 		if code == http.StatusOK || len(h.Warnings) != 1 || h.Warnings[0].Kind != "audit_failing" || h.State != before.State {
 			t.Errorf("got the status %d and %+v", code, h)
 		}
@@ -71,7 +71,7 @@ func TestDamagedAuditLogIsReportedUntilABackupSucceeds(t *testing.T) {
 			t.Fatal(err)
 		}
 		code = w.requestSnapshot("")
-		if h := w.api.Health(); code != http.StatusOK || len(h.Warnings) > 0 {
+		if h := w.api.Findings().Health(); code != http.StatusOK || len(h.Warnings) > 0 {
 			t.Errorf("after moving the log away: got the status %d and %+v", code, h)
 		}
 	})
@@ -87,7 +87,7 @@ func TestOnlyAnAdminEndsTheBackupWarningAndThatIsAudited(t *testing.T) {
 			}
 			w.as(role, http.MethodPost, "/actions/"+backups.StopExpectingAction, `{"reason":"weekly now"}`)
 		}
-		if h := w.api.Health(); len(h.Warnings) > 0 {
+		if h := w.api.Findings().Health(); len(h.Warnings) > 0 {
 			t.Errorf("got %+v", h)
 		}
 		lines, err := os.ReadFile(w.api.Audit.Name())

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -17,7 +18,7 @@ func TestDifferentCredentialsDegradeButAllowARestart(t *testing.T) {
 		w.node.state.ID = "a"
 		w.api.Disagreement = func() ([]string, time.Duration) { return []string{"c"}, lasted }
 		h := w.ownHealth()
-		if h.State != want || !h.AllowsRestart() {
+		if h.State != want || !finding.AllowsRestart(h) {
 			t.Errorf("after %v: got %+v, want %s", lasted, h, want)
 		}
 		if want == apitypes.StateDegraded && !strings.Contains(h.Problems[0].Message, "node a have differed from those of c for 3m0s") {
@@ -27,7 +28,7 @@ func TestDifferentCredentialsDegradeButAllowARestart(t *testing.T) {
 
 	members := []replica.MemberState{{Member: replica.Member{ID: "a"}, Leader: true}, {Namespaces: "other"}}
 	h := diagnose(diagnosis.Server{State: node.State{ID: "a"}, Members: members})
-	if h.State != apitypes.StateDegraded || !h.AllowsRestart() {
+	if h.State != apitypes.StateDegraded || !finding.AllowsRestart(h) {
 		t.Errorf("with other namespaces: got %+v", h)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 )
@@ -118,7 +119,7 @@ func TestBundleProblemsDegradeHealthButAllowRestarts(t *testing.T) {
 	w := newWorld(t)
 	w.node.state.Facts = &facts.Facts{Returned: "port in use", Unconfirmed: "no data"}
 	h := w.ownHealth()
-	if h.State != apitypes.StateDegraded || len(h.Problems) != 2 || !h.AllowsRestart() {
+	if h.State != apitypes.StateDegraded || len(h.Problems) != 2 || !finding.AllowsRestart(h) {
 		t.Errorf("got %+v", h)
 	}
 }

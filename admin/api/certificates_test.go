@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -48,8 +49,8 @@ func TestCertificatesOfAllNodesAreWatched(t *testing.T) {
 		}
 		h := diagnose(*a.status.collectServer(&apitypes.Stats{}, a.Node.Members()))
 		notices := append(h.Problems, h.Warnings...)
-		if h.State != c.state || h.AllowsRestart() != c.restart || len(notices) != min(len(c.message), 1) {
-			t.Errorf("%q: got %+v, allows a restart: %t", c.message, h, h.AllowsRestart())
+		if h.State != c.state || finding.AllowsRestart(h) != c.restart || len(notices) != min(len(c.message), 1) {
+			t.Errorf("%q: got %+v, allows a restart: %t", c.message, h, finding.AllowsRestart(h))
 		}
 		for _, n := range notices {
 			if !strings.HasPrefix(n.Message, c.message) || hints[n.Hint] {
@@ -71,7 +72,7 @@ func TestOnlyHarmlessProblemsAllowARestart(t *testing.T) {
 		{apitypes.Health{State: apitypes.StateUnavailable}, false},
 		{apitypes.Health{}, false},
 	} {
-		if got := c.health.AllowsRestart(); got != c.want {
+		if got := finding.AllowsRestart(c.health); got != c.want {
 			t.Errorf("case %d: got %t", i, got)
 		}
 	}

@@ -6,11 +6,13 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // collectServer reads what the health depends on. It counts the lock table and looks for backups only if a problem will name them.
@@ -52,7 +54,7 @@ func (a *statusRoutes) collectServer(stats *apitypes.Stats, members []replica.Me
 	return s
 }
 
-// collectShownServer also reads what only diagnosis.ShownHealthOf needs.
+// collectShownServer also reads what no alert depends on.
 func (a *statusRoutes) collectShownServer(stats *apitypes.Stats, members []replica.MemberState) *diagnosis.Server {
 	s := a.collectServer(stats, members)
 	s.LostGrants = recentLostGrants(&s.State, members)
@@ -89,11 +91,11 @@ func recentLostGrants(own *node.State, members []replica.MemberState) (reports [
 
 // collectPresent completes what an overview has already read. The result serves all scopes.
 func (a *statusRoutes) collectPresent(
-	stats *apitypes.Stats, s *diagnosis.Server, h apitypes.Health, statuses []*jobs.Status,
+	stats *apitypes.Stats, s *diagnosis.Server, ofServer finding.List, statuses []*jobs.Status,
 ) *diagnosis.Present {
 	p := &diagnosis.Present{
 		Now:         time.Now(),
-		Health:      h,
+		OfServer:    ofServer,
 		Clustered:   stats.Node.Clustered,
 		KnowsLocks:  stats.Node.Outage == "",
 		Deadlocks:   s.Deadlocks,
@@ -106,7 +108,7 @@ func (a *statusRoutes) collectPresent(
 	}
 	if p.KnowsLocks {
 		p.Stuck = a.Stuck.Report().Locks
-		p.Waits = a.reader.longestWaits(maxExamined)
+		p.Waits = *a.Locks.WaitGraph(problems.LongWait.Duration())
 		p.Namespaces = a.permits.allNamespaces()
 	}
 	return p

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
@@ -18,7 +19,7 @@ func TestDisplacedServerIsDegradedAndIsNotRestarted(t *testing.T) {
 	w.node.state.Clustered, w.node.state.Displacement.Dir = false, "/var/lib/ticketing"
 
 	h := w.ownHealth()
-	if h.State != apitypes.StateDegraded || h.AllowsRestart() {
+	if h.State != apitypes.StateDegraded || finding.AllowsRestart(h) {
 		t.Errorf("got %+v", h)
 	}
 	if status, code := w.act("restart-node", `{"reason":"test"}`); status != http.StatusConflict || bundles.answered != nil {

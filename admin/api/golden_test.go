@@ -11,7 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 var updateGolden = flag.Bool("update", false, "update the golden files")
@@ -24,7 +25,7 @@ type goldenAnswers struct {
 	Recent        json.RawMessage `json:"recent"`
 	TeamRecent    json.RawMessage `json:"team_recent"`
 	Problems      []string        `json:"problems"`
-	Notified      []string        `json:"notified"` // from API.Health, with the fields that JSON omits
+	Notified      []string        `json:"notified"` // from API.Findings
 }
 
 func must[T any](value T, err error) T {
@@ -58,12 +59,10 @@ func (w *world) goldenAnswers() (g goldenAnswers) {
 		w.wantSamePage(row)
 	}
 
-	h := w.api.Health()
-	g.Notified = []string{fmt.Sprintf("%s, allows a restart: %t", h.State, h.AllowsRestart())}
-	for rank, notices := range [][]apitypes.Notice{h.Problems, h.Warnings, h.Advisories} {
-		for _, n := range notices {
-			g.Notified = append(g.Notified, fmt.Sprintf("%d %s node=%s away=%t: %s", rank, n.Name, n.Node, n.Away, n.Message))
-		}
+	h := w.api.Findings().Health()
+	g.Notified = []string{fmt.Sprintf("%s, allows a restart: %t", h.State, finding.AllowsRestart(h))}
+	for _, f := range w.api.Findings() {
+		g.Notified = append(g.Notified, fmt.Sprintf("%s, held for %s: %s", f.Name(), f.HeldFor(), f.Notice().Message))
 	}
 	return g
 }
@@ -124,15 +123,18 @@ func TestGoldenAnswersHaveEveryKindOfProblem(t *testing.T) {
 		}
 	}
 
-	const (
-		rules    = "../internal/diagnosis/"
-		constant = `\b(?:[cC]ause|[kK]ind)[A-Z]\w* += "(\w+)"`
-		literal  = `(?:\bKind: +|\.Kind(?:, [\w.]+)* = |\b(?:episode|episodeOf|Detected|addNotices|addRest)\()"(\w+)"`
-	)
+	const literal = `(?:\bKind: +|\.Kind(?:, [\w.]+)* = |\bKind\w+ += |\b(?:episode|episodeOf|Detected)\()"(\w+)"`
+	var names, groups []string
+	for _, k := range finding.Kinds() {
+		names, groups = problems.Union(names, k.Name), problems.Union(groups, k.Group)
+	}
+	if strings.Contains(recorded["health"]+recorded["attention"], `\u003cnil\u003e`) {
+		t.Error("a finding lacks a fact that its words need")
+	}
 	for part, kinds := range map[string][]string{
-		"health":    kindsInSource(t, constant, rules+"*.go", "../backups/*.go"),
-		"attention": kindsInSource(t, literal, rules+"attention*.go"),
-		"recent":    kindsInSource(t, literal, "../internal/listing/recent*.go", "../../telemetry/recent/*.go"),
+		"health": names, "attention": groups,
+		"recent": kindsInSource(t, literal,
+			"../internal/listing/recent*.go", "../../telemetry/recent/*.go", "../../telemetry/problems/fact.go"),
 	} {
 		for _, kind := range kinds {
 			isAlwaysNeutral := kind == "usage" || kind == "action" // only /problems has them

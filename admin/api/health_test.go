@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -16,7 +17,7 @@ import (
 // diagnose returns the health of a ready server.
 func diagnose(s diagnosis.Server) apitypes.Health {
 	s.Ready = true
-	return diagnosis.ShownHealthOf(&s)
+	return s.Findings().Health()
 }
 
 // ownHealth returns the health without the fake node's members.
@@ -37,7 +38,8 @@ func healthOf(s *apitypes.Stats, members []apitypes.Member, gracePeriod time.Dur
 	n := s.Node
 	state := node.State{ID: n.ID, Role: replica.Role(n.Role), Clustered: n.Clustered, GracePeriod: gracePeriod}
 	state.ReasonCode = n.WhyCode
-	return diagnosis.HealthOf(&diagnosis.Server{State: state, Ready: n.Ready, Why: n.Why, Members: convertAll(members, stateOf)})
+	server := diagnosis.Server{State: state, Ready: n.Ready, Why: n.Why, Members: convertAll(members, stateOf)}
+	return server.Findings().Health()
 }
 
 func TestHealth(t *testing.T) {
@@ -146,7 +148,7 @@ func TestAVoterThatHasExitedWithoutDataIsNotToBeStarted(t *testing.T) {
 	} {
 		got := healthOf(&apitypes.Stats{Node: test.node}, []apitypes.Member{{ID: "c", Role: apitypes.RoleVoter, Health: test.health, Empty: true}}, 0).Problems
 		last := got[len(got)-1]
-		if !strings.Contains(last.Hint, test.want) || !strings.Contains(last.Hint, "mount") || last.Away {
+		if !strings.Contains(last.Hint, test.want) || !strings.Contains(last.Hint, "mount") {
 			t.Errorf("%s: got %+v, want %q", name, got, test.want)
 		}
 	}
@@ -174,7 +176,7 @@ func TestACutDegradesTheHealthOnlyIfTheMajorityDependsOnOneNode(t *testing.T) {
 	} {
 		members := []apitypes.Member{{ID: "a", Needed: test.needed}, {ID: "b"}, {ID: "c", For: test.back.Milliseconds()}}
 		h := diagnose(diagnosis.Server{Cuts: []replica.Cut{{From: "b", To: "c"}}, Members: convertAll(members, stateOf)})
-		if len(h.Problems) != test.problems || len(h.Warnings) != test.warnings || h.AllowsRestart() != (test.problems == 0) {
+		if len(h.Problems) != test.problems || len(h.Warnings) != test.warnings || finding.AllowsRestart(h) != (test.problems == 0) {
 			t.Errorf("%s: got %+v", name, h)
 		}
 	}
@@ -186,8 +188,8 @@ func TestOnlyTheStatesOfARestartAreMarkedAsAway(t *testing.T) {
 		{Health: apitypes.OutOfService}: false, {Health: apitypes.Diverged}: false, {Health: apitypes.NotJoined, Empty: true}: false,
 	} {
 		m.ID, m.Role = "b", apitypes.RoleVoter
-		got := healthOf(&apitypes.Stats{Node: apitypes.Node{ID: "a", Ready: true}}, []apitypes.Member{*m}, 0).Problems[0]
-		if got.Node != "b" || got.Away != want {
+		server := diagnosis.Server{Ready: true, Members: []replica.MemberState{stateOf(*m)}}
+		if got := server.Findings()[0]; got.Node != "b" || (got.HeldFor() > 0) != want {
 			t.Errorf("%+v: got %+v", *m, got)
 		}
 	}

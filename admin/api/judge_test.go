@@ -186,7 +186,7 @@ func TestAProblemsPageNamesAnAdminOnlyToOperators(t *testing.T) {
 		w.acquire(w.pod("planner"), "plan", 0)
 		w.act("force-release?now=1", fmt.Sprintf(`{"key":"plan","token":"%d","reason":"stale"}`, w.service.Key("plan").Token))
 		time.Sleep(time.Minute)
-		path := "/problem?id=" + w.wantRows("", "earlier | Released by force").Rows[0].ID
+		path := "/problem?id=" + w.wantRows("", "now | Released by force").Rows[0].ID
 		for role, maySee := range map[access.Role]bool{access.Operator: true, access.Viewer: false} {
 			got := w.as(role, http.MethodGet, path, "").Body.String()
 			if strings.Contains(got, "The admin ") != maySee || strings.Contains(got, problems.AnAdmin) == maySee {

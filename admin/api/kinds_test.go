@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 )
 
 // effectsOf describes what each notice and item of a situation does by itself. A problem fails "ticketing status", and
@@ -16,7 +17,7 @@ import (
 func (w *world) effectsOf() (lines []string) {
 	var o apitypes.Overview
 	w.get("/overview", &o)
-	h, notified := o.Health, w.api.Health()
+	h, notified := o.Health, w.api.Findings().Health()
 	for list, notices := range map[string][]apitypes.Notice{
 		"problem": h.Problems, "warning": h.Warnings, "advisory": h.Advisories,
 	} {
@@ -31,7 +32,7 @@ func (w *world) effectsOf() (lines []string) {
 			}
 			notifies := slices.ContainsFunc(slices.Concat(notified.Problems, notified.Warnings), isSame)
 			lines = append(lines, fmt.Sprintf("%s (%s): %s, notifies %t, allows a restart %t, only deadlocks %t",
-				n.Name, n.Kind, list, notifies, alone.AllowsRestart(), alone.OnlyDeadlocks()))
+				n.Name, n.Kind, list, notifies, finding.AllowsRestart(alone), alone.OnlyDeadlocks()))
 		}
 	}
 	for _, c := range o.Attention.Items {

@@ -29,7 +29,7 @@ func TestLostGrantsAreShownButLeaveTheHealthAlone(t *testing.T) {
 		if h.State != before.Health.State || len(h.Problems) != len(before.Health.Problems) || len(h.Warnings) > 0 {
 			t.Errorf("got %+v, and before %+v", h, before.Health)
 		}
-		if got := w.api.Health().Advisories; got != nil {
+		if got := w.api.Findings().Health().Advisories; got != nil {
 			t.Errorf("the webhook gets %+v", got)
 		}
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 )
 
 func TestLostRecordsDegradeTheHealthAndNameTheBackup(t *testing.T) {
@@ -19,7 +20,7 @@ func TestLostRecordsDegradeTheHealthAndNameTheBackup(t *testing.T) {
 		want := func(text string) {
 			t.Helper()
 			h := w.ownHealth()
-			if h.State != apitypes.StateDegraded || !h.AllowsRestart() || !strings.Contains(h.Problems[0].Message, text) {
+			if h.State != apitypes.StateDegraded || !finding.AllowsRestart(h) || !strings.Contains(h.Problems[0].Message, text) {
 				t.Errorf("want %q in a problem that allows restarts, got %+v", text, h)
 			}
 		}

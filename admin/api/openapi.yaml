@@ -6919,6 +6919,24 @@ components:
           type: string
           description: "the console's address manual/topic/TOPIC leads to the section of the manual that explains it"
         without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}
+        title: {type: string}
+        summary:
+          type: string
+          description: "the message as one plain sentence, without the original error"
+        advice: {$ref: "#/components/schemas/Advice"}
+        detail:
+          type: string
+          description: "the original error, if there is one"
+    Advice:
+      description: "the hint in parts, each with the command that follows its text"
+      type: array
+      items:
+        type: object
+        additionalProperties: false
+        required: [text]
+        properties:
+          text: {type: string}
+          command: {type: string}
     NoticeWithoutKeys:
       description: "present if the notice can name keys or prefixes: the same texts without them"
       type: object
@@ -6927,6 +6945,7 @@ components:
       properties:
         message: {type: string}
         hint: {type: string}
+        kind: {type: string}
     Health:
       description: "the verdict on a server or a cluster, with everything that needs attention"
       type: object
@@ -6965,6 +6984,9 @@ components:
               message: {type: string}
               hint: {type: string}
               without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}
+              title: {type: string}
+              summary: {type: string}
+              advice: {$ref: "#/components/schemas/Advice"}
               key: {type: string}
               token: {type: string}
               client: {type: string}

@@ -7,7 +7,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -94,8 +93,8 @@ func (a *statusRoutes) overview(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	collected := a.collectShownServer(&f.Stats, members)
-	health := diagnosis.ShownHealthOf(collected)
-	f.Health = health
+	ofServer := collected.Findings()
+	f.Health = ofServer.Health()
 	f.Upgrade = upgradeOf(&collected.State, f.Members)
 	f.Backup = collected.Backup
 	a.addReceivers(&f)
@@ -110,10 +109,10 @@ func (a *statusRoutes) overview(w http.ResponseWriter, r *http.Request) error {
 	for _, k := range a.Locks.LongestHeld(longestRows) {
 		f.LongestHeld = append(f.LongestHeld, a.reader.formOf(&k))
 	}
-	present := a.collectPresent(&f.Stats, collected, health, all)
-	f.Attention = diagnosis.AttentionOf(present, scope.Scope{}, "Nothing is wrong.")
+	present := a.collectPresent(&f.Stats, collected, ofServer, all)
+	f.Attention = present.Attention(scope.Scope{}, "Nothing is wrong.")
 	if f.Team != nil {
-		f.Team.Attention = diagnosis.AttentionOf(present, a.permits.mine(user), "Nothing is wrong in your namespaces.")
+		f.Team.Attention = present.Attention(a.permits.mine(user), "Nothing is wrong in your namespaces.")
 	}
 	answer.JSON(w, f)
 	return nil

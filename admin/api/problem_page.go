@@ -50,7 +50,8 @@ func (a *statusRoutes) oneProblem(w http.ResponseWriter, r *http.Request) error 
 		during = units.Span{From: units.UnixMillis(from), To: units.UnixMillis(to)}
 	}
 	a.judge.Refresh(r.Context())
-	p := a.judge.Page(a.realID(r, v.Get("id"), during), during, a.attentionOf(scope.Scope{}), units.UnixMillis(now))
+	open := a.present().Findings(scope.Scope{})
+	p := a.judge.Page(a.realID(r, v.Get("id"), during), during, open, units.UnixMillis(now))
 	if p == nil {
 		return &answer.Problem{
 			Status: http.StatusNotFound, Code: answer.NotFound, Message: "no current or stored problem has this ID",
@@ -58,7 +59,7 @@ func (a *statusRoutes) oneProblem(w http.ResponseWriter, r *http.Request) error 
 		}
 	}
 	page := problemPage{Now: now.UnixMilli(), HoldsGone: p.LacksHolds, Nodes: p.Nodes, Explanation: p.Explanation}
-	if p.Of.Main().Finding == nil {
+	if p.Of != nil && p.Of.Main().Fact == nil {
 		a.addLogs(&page, p.Of.Main())
 	}
 	rows := problemRows([]listing.Problem{p.Problem})
@@ -68,7 +69,7 @@ func (a *statusRoutes) oneProblem(w http.ResponseWriter, r *http.Request) error 
 		page.Cause = p.WithAdmins(page.Cause)
 	}
 	page.Row = rows[0]
-	if p.Of.Main().Cause.Kind == problems.Exit {
+	if p.Of != nil && p.Of.Main().Cause.Kind == problems.Exit {
 		page.Advice = a.adviceOnOutput(&page)
 	}
 	return answerProblems(w, r, page)

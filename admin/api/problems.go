@@ -12,7 +12,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/admin/internal/listing"
-	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
@@ -69,10 +68,10 @@ func (a *statusRoutes) problems(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	l, now := a.listing(r.Context(), from, to, within), a.attentionOf(within)
-	rows := slices.DeleteFunc(l.Problems(now), func(p listing.Problem) bool { return !subject.Selects(&p) })
+	l, present := a.listing(r.Context(), from, to, within), a.present()
+	rows := slices.DeleteFunc(l.Problems(present.Findings(within)), func(p listing.Problem) bool { return !subject.Selects(&p) })
 	list := problemList{
-		From: l.From, To: l.To, Now: l.Now, Complete: now.Causes != nil, OnlyJobs: counted.onlyJobs,
+		From: l.From, To: l.To, Now: l.Now, Complete: present.KnowsLocks, OnlyJobs: counted.onlyJobs,
 		Rows: problemRows(rows), Gaps: subject.Gaps(l.Gaps),
 	}
 	list.limitCurrentRows()
@@ -139,11 +138,10 @@ func problemSubject(v url.Values) (listing.Subject, error) {
 	return s, nil
 }
 
-func (a *statusRoutes) attentionOf(within scope.Scope) *apitypes.Attention {
+func (a *statusRoutes) present() *diagnosis.Present {
 	stats := a.stats()
 	server := a.collectShownServer(&stats, a.Node.Members())
-	present := a.collectPresent(&stats, server, diagnosis.ShownHealthOf(server), a.Board.Look())
-	return diagnosis.CompleteAttentionOf(present, within)
+	return a.collectPresent(&stats, server, server.Findings(), a.Board.Look())
 }
 
 func (a *statusRoutes) recent(w http.ResponseWriter, r *http.Request) error {

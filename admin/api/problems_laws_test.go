@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -124,6 +125,76 @@ func TestALinkKeepsItsJobWhileOthersBecomeLateAndRecover(t *testing.T) {
 		}
 		for _, row := range w.problemsNow() {
 			w.wantSamePage(row)
+		}
+	})
+}
+
+func TestTheRowOfRecoveredJobsNeverShowsAJobThatIsStillLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		jobBoard, stop := w.stores.StartBoard(w.service, func() []string { return nil })
+		defer stop()
+		w.api.Board = jobBoard
+		defer w.judgeInto(problems.NewStore(100))()
+		for _, key := range []string{"invoices", "mailer", "thumbnails"} {
+			w.runTick(key)
+		}
+		time.Sleep(2 * time.Minute)
+		for range 4 {
+			w.runTick("invoices")
+			w.runTick("mailer")
+			time.Sleep(time.Minute)
+		}
+		rows := w.problemsNow()
+		if len(rows) != 2 || rows[0].Where != "thumbnails" || rows[1].Current {
+			t.Fatalf("got %q", convertAll(rows, problemRow.line))
+		}
+		page := w.wantSamePage(rows[1])
+		if text := fmt.Sprint(page.Row.Links, page.Row.Keys, page.Present); strings.Contains(text, "thumbnails") {
+			t.Errorf("the page of the others has %s", text)
+		}
+	})
+}
+
+func TestAJobsRowEndsWithItsSuccess(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		for range 2 {
+			w.failWith("backup", "")
+			time.Sleep(45 * time.Second)
+		}
+		w.wantRows("", "now | Job failed | backup")
+		w.runJob("backup", lock.Succeeded)
+		time.Sleep(5 * time.Second)
+		w.wantSamePage(w.wantRows("", "earlier | Job failed | backup").Rows[0])
+	})
+}
+
+// The history stores only the first rejections of each minute.
+func TestRejectionsAreCurrentUntilTwoMinutesAfterTheLastOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		defer w.judgeInto(problems.NewStore(10))()
+		w.service.SetNamespaces([]service.Namespace{{Prefix: "shop/", MaxLocks: 1}})
+		w.api.Namespaces = func() []apitypes.Namespace { return nil } // so that no finding is open
+		app := w.pod("app-9 promo[1]")
+		w.service.Acquire(app, service.Acquire{Key: "shop/first", Lease: time.Hour})
+		time.Sleep(14 * time.Second)
+		for range 80 {
+			for range 4 {
+				w.acquire(app, "shop/promo", 0)
+			}
+			time.Sleep(time.Second)
+			row := w.wantRows("", "now | Requests rejected").Rows[0]
+			if age := time.Since(row.To.Time()); age > time.Second {
+				t.Fatalf("they seem to have ended %s ago", age)
+			}
+		}
+		time.Sleep(118 * time.Second)
+		w.wantRows("", "now | Requests rejected")
+		time.Sleep(time.Second)
+		if row := w.wantRows("", "earlier | Requests rejected").Rows[0]; row.Count != 320 || row.To-row.From != 79_000 {
+			t.Errorf("got %+v", row)
 		}
 	})
 }

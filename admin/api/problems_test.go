@@ -128,7 +128,7 @@ func TestCurrentProblemsStayOnTopWhateverTheRange(t *testing.T) {
 
 		const expired = "earlier | Locks lost | import"
 		w.wantRows("since=1h", "now | Timeouts | stock | web | 1 | 1 of 2 requests timed out. reindex kept", expired)
-		w.wantRows(rangeOf(start, start.Add(2*time.Minute)), "now | Long waits | stock", expired)
+		w.wantRows(rangeOf(start, start.Add(2*time.Minute)), "now | Timeouts | stock", expired)
 	})
 }
 
@@ -253,7 +253,7 @@ func TestAShorterLeaseIsListedWithTheExpiryThatItCaused(t *testing.T) {
 		w.work(oldPod, 0, 2*time.Minute)
 		w.service.Acquire(w.pod(newPod), service.Acquire{Key: "order:1", Lease: 15 * time.Second})
 		w.work(oldPod, 0, time.Minute)
-		r := w.wantRows("pattern=order:1", "earlier | Locks lost").Rows[0]
+		r := w.wantRows("pattern=order:1", "now | Locks lost").Rows[0]
 		if !strings.Contains(r.Summary, "lease of 15 s (instead of 1 min)") {
 			t.Errorf("got %+v", r)
 		}

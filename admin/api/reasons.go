@@ -13,7 +13,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
@@ -83,7 +82,7 @@ func (a *statusRoutes) realID(r *http.Request, id string, during units.Span) str
 		return id
 	}
 	l := a.listing(r.Context(), during.From.Time(), during.To.Time(), scope.Scope{})
-	for _, row := range l.Problems(&apitypes.Attention{}) {
+	for _, row := range l.Problems(nil) {
 		if hiddenID(row.ID) == id {
 			return row.ID
 		}

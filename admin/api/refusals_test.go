@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/limits"
 )
@@ -24,8 +25,8 @@ func TestEachLimitThatRefusesWorkDegradesTheHealthButAllowsARestart(t *testing.T
 		hints := map[string]bool{} // notifications tell problems apart by them
 		for _, limit := range limits.All() {
 			w.node.state.LimitsReached = limit
-			h := w.api.Health()
-			if h.State != apitypes.StateDegraded || len(h.Problems) != 1 || !h.AllowsRestart() {
+			h := w.api.Findings().Health()
+			if h.State != apitypes.StateDegraded || len(h.Problems) != 1 || !finding.AllowsRestart(h) {
 				t.Fatalf("%s: got %+v, want one problem that allows a restart", limit, h)
 			}
 			p := h.Problems[0]
@@ -49,7 +50,7 @@ func TestTheHealthNamesTheMembersThatRefuseWork(t *testing.T) {
 			{Member: replica.Member{ID: "b"}},
 			{Member: replica.Member{ID: "c"}},
 		}}
-		h := w.api.Health()
+		h := w.api.Findings().Health()
 		if len(h.Problems) != 1 || !strings.HasPrefix(h.Problems[0].Message, "connection limit reached on node a, b in the last 5 minutes") {
 			t.Errorf("got %+v", h.Problems)
 		}
@@ -61,8 +62,8 @@ func TestAShortBurstOfHandshakesShowsButPagesNobody(t *testing.T) {
 		w := newWorld(t)
 		w.api.Node = withMembers{w.node, nil}
 		w.node.state.LimitsReached = limits.Burst(limits.Handshakes)
-		h := w.api.Health()
-		if len(h.Problems)+len(h.Warnings) != 0 || len(h.Advisories) != 1 || !strings.HasPrefix(h.Advisories[0].Message, "handshake limit reached") {
+		h := w.ownHealth()
+		if w.api.Findings() != nil || len(h.Problems)+len(h.Warnings) != 0 || len(h.Advisories) != 1 || !strings.HasPrefix(h.Advisories[0].Message, "handshake limit reached") {
 			t.Errorf("got %+v", h)
 		}
 	})

@@ -55,9 +55,9 @@ func TestTheAdviceForAFullTableFreesIt(t *testing.T) {
 		w.leak("h other[2]", "shop/cart/other", 1)
 		w.leak("h shop[1]", "shop/cart/1", 30_000)
 		w.leak("h shop[3]", "shop/cart/2", 30_000)
-		wantAll(t, w.api.Health(), "keys limit reached (58983 of 65536)", "client 'h shop' has 58982; prefix 'shop/cart/' has 58982",
+		wantAll(t, w.api.Findings().Health(), "keys limit reached (58983 of 65536)", "client 'h shop' has 58982; prefix 'shop/cart/' has 58982",
 			"release-all --prefix 'shop/cart/' --client 'h shop'")
-		problems := w.api.Health().Problems
+		problems := w.api.Findings().Health().Problems
 		hidden := problems[len(problems)-1].WithoutKeys
 		wantAll(t, hidden, "client 'h shop' has 58982; prefix '(removed)' has 58982", "--prefix '(removed)'")
 		if strings.Contains(fmt.Sprint(hidden), "shop/") {
@@ -70,8 +70,8 @@ func TestTheAdviceForAFullTableFreesIt(t *testing.T) {
 		wantAll(t, w.releaseAll(`"prefix":"shop/cart/","client":"h shop"`, p.UpToToken), `{"released":58981,"remaining":0}`)
 		wantAll(t, w.api.Audit.Last(1), "alice", "release-all", "client:h shop now:1 prefix:shop/cart/ released:58981 up_to_token:"+p.UpToToken, "leak done")
 		var u apitypes.Usage
-		if w.get("/usage", &u); u.Locks.Total != 2 || strings.Contains(fmt.Sprint(w.api.Health()), "limit") {
-			t.Errorf("got %+v, %+v", u, w.api.Health())
+		if w.get("/usage", &u); u.Locks.Total != 2 || strings.Contains(fmt.Sprint(w.api.Findings().Health()), "limit") {
+			t.Errorf("got %+v, %+v", u, w.api.Findings().Health())
 		}
 	})
 }
@@ -82,7 +82,7 @@ func TestFullQueuesAreNamedAndNamesNeverBecomeCommands(t *testing.T) {
 		w.leak("it's\x1b", "a'b/", 60)
 		w.leak("waiter", "a'b/", 60)
 		w.leak("it's\x1b", "a'b/x", 60)
-		wantAll(t, w.api.Health(), "client 'it?s?' has", "To find them: ticketing locks usage",
+		wantAll(t, w.api.Findings().Health(), "client 'it?s?' has", "To find them: ticketing locks usage",
 			"waiters limit reached (45 of 50)", "client 'waiter' has 45; prefix 'a?b/' has 45")
 	})
 }

@@ -1,11 +1,6 @@
 package apitypes
 
-import (
-	"time"
-
-	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/telemetry/problems"
-)
+import "time"
 
 // Attention lists what is wrong now, the worst first. It has one item for each cause.
 type Attention struct {
@@ -23,7 +18,7 @@ type CauseCounts struct {
 	Others    int `json:"others"`    // jobs with a problem, but without an incident
 }
 
-// Concern is one thing that is wrong.
+// Concern is one thing that is wrong. It is only output: package finding has the model.
 type Concern struct {
 	Kind   string       `json:"kind"`
 	Label  string       `json:"label"`            // its state in a word or two
@@ -40,17 +35,7 @@ type Concern struct {
 	Headline string        `json:"headline,omitempty"` // the cause in one line
 	Commands []Command     `json:"commands,omitempty"` // the first shows the details
 	Incident *OpenIncident `json:"incident,omitempty"` // nil if no pager has it
-
-	// The server uses these for its row in the list of problems, if Kind, Label and Key don't say enough.
-	Title, Where, Who string       `json:"-"`
-	Keys, Programs    []string     `json:"-"`
-	JobState          jobs.State   `json:"-"` // the one that Label names, if any
-	Run               problems.Run `json:"-"` // the failed one that Lines describes
-	Since             time.Time    `json:"-"` // of a job or a stuck lock: earlier harm is not part of it
 }
-
-// SetJobState sets JobState, and labels the concern with it.
-func (c *Concern) SetJobState(s jobs.State) { c.JobState, c.Label = s, s.Words() }
 
 // Command is a command line, with the case in which it helps.
 type Command struct {

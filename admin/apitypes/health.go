@@ -1,8 +1,6 @@
 package apitypes
 
 import (
-	"fmt"
-
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
@@ -28,35 +26,9 @@ type Health struct {
 	Jobs *jobs.Alerts `json:"jobs,omitempty"`
 }
 
-// AllowsRestart reports whether the next node may be restarted: the servers are healthy, apart from problems that a
-// restart neither causes nor makes worse. An expired certificate does forbid it, because the node could not rejoin.
-func (h *Health) AllowsRestart() bool {
-	harmless := len(h.Deadlocks)
-	for _, p := range h.Problems {
-		if p.allowsRestart() {
-			harmless++
-		}
-	}
-	grants := h.State == StateHealthy || h.State == StateDegraded
-	return grants && harmless == len(h.Problems)
-}
-
 // OnlyDeadlocks reports whether the servers are healthy, and only clients are deadlocked.
 func (h *Health) OnlyDeadlocks() bool {
 	return len(h.Deadlocks) > 0 && len(h.Deadlocks) == len(h.Problems)
-}
-
-// AddProblem adds a problem and sets the state, unless that is already StateUnavailable.
-func (h *Health) AddProblem(state string, n Notice) {
-	if h.State != StateUnavailable {
-		h.State = state
-	}
-	h.Problems = append(h.Problems, n)
-}
-
-// AddProblemf is AddProblem for a notice with a formatted message.
-func (h *Health) AddProblemf(state, name, topic, hint, format string, args ...any) {
-	h.AddProblem(state, Notice{Name: name, Message: fmt.Sprintf(format, args...), Hint: hint, Topic: topic})
 }
 
 // Deadlock is a cycle of clients that wait for each other. Releasing Key with Token ends it.

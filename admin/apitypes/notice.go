@@ -1,11 +1,6 @@
 package apitypes
 
-import (
-	"slices"
-	"strings"
-)
-
-// Notice describes a problem and what to do about it.
+// Notice describes a problem and what to do about it. It is only output: package finding has the model.
 type Notice struct {
 	Message string `json:"message"`
 	Hint    string `json:"hint"`
@@ -19,10 +14,18 @@ type Notice struct {
 	// WithoutKeys is the same notice for a reader who must not see the names of keys. Each notice that
 	// names a key or a prefix must have it: a support archive relies on that.
 	WithoutKeys *Notice `json:"without_keys,omitempty"`
-	// Node is the ID of another member whose health the notice describes. Away means that an ordinary restart causes
-	// the notice too. Only the server's own webhook reads them.
-	Node string `json:"-"`
-	Away bool   `json:"-"`
+
+	// These say the same for the console.
+	Title   string `json:"title,omitempty"`
+	Summary string `json:"summary,omitempty"` // one plain sentence
+	Advice  []Step `json:"advice,omitempty"`
+	Detail  string `json:"detail,omitempty"` // the original error
+}
+
+// Step is a part of some advice: a text, and the command that follows it.
+type Step struct {
+	Text    string `json:"text"`
+	Command string `json:"command,omitempty"`
 }
 
 // KindBehind marks the warning about a node that lacks the newest revision of the cluster's bundle.
@@ -56,21 +59,3 @@ const KindLimitReached = "limit_reached"
 
 // KindRefusedWork marks the problem of a limit that has recently refused work.
 const KindRefusedWork = "refused_work"
-
-// HasCause reports whether the notice's name starts with one of the causes.
-func (n Notice) HasCause(causes ...string) bool {
-	cause, _, _ := strings.Cut(n.Name, "/")
-	return slices.Contains(causes, cause)
-}
-
-// IsAboutLimit reports whether a notice is about the load. That must not stop the restarts that raise a limit.
-func (n Notice) IsAboutLimit() bool { return n.Kind == KindLimitReached || n.Kind == KindRefusedWork }
-
-// allowsRestart reports whether a restart neither causes the problem nor makes it worse.
-func (n Notice) allowsRestart() bool {
-	switch n.Kind {
-	case KindCertificateEnding, KindReturned, KindUnconfirmed, KindLostRecords:
-		return true
-	}
-	return n.IsAboutLimit()
-}

@@ -5,13 +5,10 @@ import (
 	"encoding/hex"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/apitypes"
-	"github.com/ticketing-io/ticketing/admin/backups"
-	"github.com/ticketing-io/ticketing/admin/manual/explain"
+	"github.com/ticketing-io/ticketing/admin/finding"
 )
 
 // How long a change must last before it is reported.
@@ -48,14 +45,16 @@ func hasLasted(since, now time.Time, atLeast time.Duration) bool {
 //
 // A new leader holds back the notice about a node even if that has long been dead. That must not look like the node's return.
 // So the chat doesn't get "healthy" while a notice is held back, and gets nothing if it already knows the whole health.
+// Nor does it get "healthy" from a leader that hasn't caught up, because the waiters of a deadlock have yet to return.
 func (f *finder) ofHealth(greets bool) {
 	d, h, s := f.differences, f.view.settled, subject{Topic: topicHealth}
 	lines := []string{"health: " + h.State}
-	for _, n := range slices.Concat(h.Problems, h.Warnings) {
-		lines = append(lines, noticeText(n))
+	for _, found := range h.findings {
+		lines = append(lines, textOf(&found))
 	}
 	identity, whole := identityOf(h), identityOf(f.view.health)
-	onlySeemsWell := len(lines) == 1 && identity != whole
+	mayNotKnow := !f.view.hasCaughtUp && f.Open[s.String()] != nil
+	onlySeemsWell := len(lines) == 1 && (identity != whole || mayNotKnow)
 	differs := identity != f.Health && whole != f.Health && !onlySeemsWell
 	isFirst, wait := f.Health == "", settleTime
 	if isFirst {
@@ -88,16 +87,17 @@ func (f *finder) ofHealth(greets bool) {
 func (f *finder) hasBackupWarningEnded(s subject) bool {
 	open := f.Open[s.String()]
 	wereStopped := open != nil && warnsOfBackups(&open.Last)
-	areStopped := slices.ContainsFunc(f.view.health.Warnings, func(n apitypes.Notice) bool { return n.Kind == backups.KindStopped })
+	areStopped := f.view.health.findings.Has(func(found *finding.Finding) bool { return found.Kind == finding.BackupsStopped })
 	return wereStopped && !areStopped
 }
 
 // identityOf changes when a problem comes, goes or turns into another kind, such as an unreachable node that has lost its data.
 // It leaves out the texts, whose figures and advice can change all the time.
-func identityOf(h apitypes.Health) string {
+func identityOf(h health) string {
 	parts := []string{h.State}
-	for _, n := range slices.Concat(h.Problems, h.Warnings) {
-		parts = append(parts, fmt.Sprintln(n.Name, n.Topic, n.Away))
+	for _, f := range h.findings {
+		isAway := isOfNode(&f) && !f.IsUnplanned
+		parts = append(parts, fmt.Sprintln(f.Name(), f.Words().Topic, isAway))
 	}
 	return shortHash(strings.Join(parts, "\n"))
 }
@@ -123,7 +123,7 @@ func (f *finder) ofNotices() {
 			continue
 		}
 		ended[s] = true
-		if d.lasted(s, true, now, reliefTime) {
+		if d.lasted(s, true, now, reliefTime) && f.view.hasCaughtUp {
 			f.reportHealth(s, closes, event{State: h.State, Text: "resolved: " + p.Last.Text})
 			delete(d, s)
 		}
@@ -147,40 +147,43 @@ type healthCause struct {
 }
 
 // causesOf groups the problems and warnings by their names. The notice about the quorum joins the first node that is down.
-func (f *finder) causesOf(h apitypes.Health) map[subject]healthCause {
+func (f *finder) causesOf(h health) map[subject]healthCause {
 	causes := map[subject]healthCause{}
-	firstNode := slices.IndexFunc(h.Problems, isOfNode)
-	for _, n := range slices.Concat(h.Problems, h.Warnings) {
-		cause := n
-		if isOfQuorum(n) && firstNode >= 0 {
-			cause = h.Problems[firstNode]
+	nodes := h.findings.Where(isOfNode)
+	for _, found := range h.findings {
+		cause := &found
+		if found.Kind == finding.Quorum && nodes != nil {
+			cause = &nodes[0]
 		}
-		s, wait := f.subjectOfNotice(cause), pageTime
-		if s.Topic == topicDeadlock || holdTime(cause) > 0 {
+		s, wait := f.subjectOfFinding(cause), pageTime
+		if s.Topic == topicDeadlock || cause.HeldFor() > 0 {
 			wait = settleTime
 		}
-		causes[s] = healthCause{strings.TrimPrefix(causes[s].text+"\n"+noticeText(n), "\n"), wait}
+		causes[s] = healthCause{strings.TrimPrefix(causes[s].text+"\n"+textOf(&found), "\n"), wait}
 	}
 	return causes
 }
 
-// subjectOfNotice returns a pager's subject for a notice. A stored one may have a hash instead of the name. An incident that is
+// subjectOfFinding returns a pager's subject for a finding. A stored one may have a hash instead of the name. An incident that is
 // still open under that hash keeps it, so that an upgrade alerts nobody again.
-func (f *finder) subjectOfNotice(n apitypes.Notice) subject {
-	old := subject{topicHealth, shortHash(n.Hint)}
-	switch {
-	case n.Topic == explain.Deadlock:
+func (f *finder) subjectOfFinding(found *finding.Finding) subject {
+	old := subject{topicHealth, shortHash(found.Notice().Hint)}
+	switch found.Kind {
+	case finding.Deadlock:
 		old.Topic = topicDeadlock
-	case isOfNode(n):
-		old.Name = shortHash("node " + n.Node)
+	case finding.Member:
+		old.Name = shortHash("node " + found.Node)
 	}
 	if f.Open[old.String()] != nil {
 		return old
 	}
-	return subject{old.Topic, n.Name}
+	return subject{old.Topic, found.Name()}
 }
 
-func noticeText(n apitypes.Notice) string { return n.Message + ". " + n.Hint }
+func textOf(f *finding.Finding) string {
+	n := f.Notice()
+	return n.Message + ". " + n.Hint
+}
 
 func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 

@@ -5,14 +5,55 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
+
+// findingsOf returns findings that have some health. Each has the kind of its notice's name, if the table has that.
+func findingsOf(h apitypes.Health) (list finding.List) {
+	if h.State != apitypes.StateHealthy && len(h.Problems) == 0 {
+		h.Problems = []apitypes.Notice{{Message: "something is wrong"}}
+	}
+	for i, n := range slices.Concat(h.Problems, h.Warnings) {
+		f := finding.Finding{Kind: &finding.Kind{Name: n.Name, Level: finding.Degraded}}
+		if i >= len(h.Problems) {
+			f.Kind.Level = finding.Warning
+		}
+		name, subject, _ := strings.Cut(n.Name, "/")
+		for _, k := range []*finding.Kind{finding.Member, finding.Quorum, finding.Behind, finding.RestartDue, finding.Deadlock} {
+			if k.Name == name {
+				f.Kind, f.Node = k, subject
+			}
+		}
+		f.Token, _ = strconv.ParseUint(subject, 10, 64)
+		f.IsUnplanned = name == "node" && n.Topic != explain.Restart
+		f.Case = finding.Words{Says: strings.TrimPrefix(n.Message, f.Kind.Prefix), Advice: n.Hint}
+		list = append(list, f)
+	}
+	return list
+}
 
 func degraded(problems ...apitypes.Notice) apitypes.Health {
 	return apitypes.Health{State: apitypes.StateDegraded, Problems: problems}
+}
+
+func TestANewLeaderEndsNoDeadlockBeforeItsWaitersAreBack(t *testing.T) {
+	inWorld(t, chatAndPager, func(w *world) {
+		deadlock := degraded(apitypes.Notice{Name: "deadlock/7", Message: "deadlock: a cycle"})
+		w.start("b")
+		w.health = deadlock
+		w.during(time.Minute)
+		w.leader, w.health = "b", wellAgain
+		w.wantSilence(reliefTime - 2*time.Second)
+		w.health = deadlock
+		w.wantSilence(time.Minute)
+	})
 }
 
 func TestAHealthProblemIsIdentifiedByItsNameAndNotByItsAdvice(t *testing.T) {

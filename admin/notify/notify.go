@@ -21,7 +21,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -41,7 +41,7 @@ type Config struct {
 	FilePrefix string
 	State      func() node.State
 	Members    func() []replica.MemberState
-	Health     func() apitypes.Health
+	Findings   func() finding.List   // those about the server that notify
 	Jobs       func() []*jobs.Status // see board.Board.Look
 	Past       func(key string) jobs.Past
 	Stuck      func() stuck.Report
@@ -97,8 +97,9 @@ func (n *Notifier) Run(ctx context.Context, c Config) {
 
 	poll := wakeup.NewTicker(pollInterval)
 	defer poll.Stop()
-	links, ages := linkKeeper{keep: c.KeepRuns}, noticeAges{}
+	links, ages := linkKeeper{keep: c.KeepRuns}, findingAges{}
 	var overlaps overlapSearch
+	followedAt := time.Now() // of the last view in which this node didn't lead
 	for {
 		settings := n.settings.Load()
 		senders := n.updateSenders(ctx, c, settings.Receivers, &running)
@@ -106,6 +107,9 @@ func (n *Notifier) Run(ctx context.Context, c Config) {
 			v := look(c, settings)
 			if v.leads {
 				v.settled, v.failures = ages.settle(v.health, v.now), n.failures()
+				v.hasCaughtUp = hasLasted(followedAt, v.now, reliefTime)
+			} else {
+				followedAt = v.now
 			}
 			v.overlaps = overlaps.advance(c, v)
 			for _, s := range senders {

@@ -177,7 +177,7 @@ func TestChangesOfHealthNeitherWaitNorFlood(t *testing.T) {
 		w.want(aWhile, "a reload failed. Correct it.")
 		posts := 0
 		for i := range 100 {
-			w.health.State = fmt.Sprint("state ", i)
+			w.health.Warnings = []apitypes.Notice{{Name: fmt.Sprint(i), Message: fmt.Sprint("state ", i)}}
 			w.during(3 * time.Second)
 			posts += len(w.requests)
 		}

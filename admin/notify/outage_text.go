@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
@@ -29,8 +30,8 @@ func missingLeaderEvent(v *view, since time.Time) event {
 		what = "node " + v.state.ID + " has had no leader"
 	}
 	lines := []string{fmt.Sprintf("health: %s: %s since %s", apitypes.StateUnavailable, what, timeText(since))}
-	for _, n := range v.health.Problems {
-		lines = append(lines, noticeText(n))
+	for _, f := range v.health.findings.Where((*finding.Finding).IsProblem) {
+		lines = append(lines, textOf(&f))
 	}
 	return event{State: apitypes.StateUnavailable, Text: strings.Join(lines, "\n"), Since: since.UTC()}
 }

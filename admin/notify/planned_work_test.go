@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/config"
 )
@@ -17,7 +18,7 @@ var (
 // nodeIs returns the health of three nodes, of which one is in a state that a restart has too.
 func nodeIs(id, state string) apitypes.Health {
 	return apitypes.Health{State: apitypes.StateDegraded, Problems: []apitypes.Notice{
-		{Name: "node/" + id, Message: "node " + id + " is " + state, Hint: "The hint for " + state, Node: id, Away: true},
+		{Name: "node/" + id, Message: "node " + id + " is " + state, Hint: "The hint for " + state, Topic: explain.Restart},
 		{Name: "quorum", Message: "2 of 3 voters are healthy", Hint: "Don't restart any.", Topic: explain.Quorum},
 	}}
 }
@@ -51,7 +52,7 @@ func TestASlowRollingRestartInAnApplyTellsNobody(t *testing.T) {
 func TestAnInterruptedApplyIsToldAfterFiveMinutes(t *testing.T) {
 	inWorld(t, chatAndPager, func(w *world) {
 		w.health.Warnings = []apitypes.Notice{{Name: apitypes.KindRestartDue, Message: "node b needs a restart", Kind: apitypes.KindRestartDue}}
-		w.wantSilence(rolloutTime - time.Second)
+		w.wantSilence(finding.RolloutTime - time.Second)
 		incidents{}.want(w, 5*time.Second, "needs a restart")
 		if len(decoded[slackMessage](w, "chat")) != 1 {
 			t.Errorf("got %q", w.requests)
@@ -95,7 +96,7 @@ func TestTheTimesOfACrashLoopAddUp(t *testing.T) {
 func TestARestartHoldsBackNoOtherProblem(t *testing.T) {
 	withChat(t, func(w *world) {
 		w.health = nodeIs("c", "unreachable")
-		w.health.Problems = append(w.health.Problems, apitypes.Notice{Name: "node/b", Message: "node b has diverged", Node: "b"})
+		w.health.Problems = append(w.health.Problems, apitypes.Notice{Name: "node/b", Message: "node b has diverged"})
 		w.want(3*time.Second, "node b has diverged")
 	})
 }

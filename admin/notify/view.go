@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
@@ -19,17 +19,29 @@ type view struct {
 	now     time.Time
 	state   node.State
 	members []replica.MemberState
-	health  apitypes.Health
+	health  health
 	leads   bool           // this node serves, so it knows all jobs and problems
 	jobs    []*jobs.Status // only if it leads
 	causes  *history.Causes
 	past    func(string) jobs.Past // reads the current state
 
 	// Only a leader has these.
-	settled  apitypes.Health // without the notices that are held back (planned_work.go)
-	stuck    stuck.Report
-	failures map[string]*failure // by receiver
-	overlaps []overlap           // the oldest first; only in one view per overlapPoll
+	hasCaughtUp bool   // its clients and members have had the time to return
+	settled     health // without the findings that are held back (planned_work.go)
+	stuck       stuck.Report
+	failures    map[string]*failure // by receiver
+	overlaps    []overlap           // the oldest first; only in one view per overlapPoll
+}
+
+// health has the findings that notify, with the problems before the warnings.
+type health struct {
+	State    string
+	findings finding.List
+}
+
+func healthOf(found finding.List) health {
+	warnings := found.Where(func(f *finding.Finding) bool { return !f.IsProblem() })
+	return health{found.State(), append(found.Where((*finding.Finding).IsProblem), warnings...)}
 }
 
 // jobView is a job's status, with what its events need.
@@ -63,7 +75,7 @@ func (j *jobView) explain(run *jobs.Run) *jobs.Run { return jobs.Explain(run, j.
 func (j *jobView) describe(now time.Time) jobs.Job { return jobs.Explained(j.Job, now, j.causes) }
 
 func look(c Config, settings *Settings) *view {
-	v := &view{Settings: settings, now: time.Now(), state: c.State(), members: c.Members(), health: c.Health(), causes: c.History.Causes()}
+	v := &view{Settings: settings, now: time.Now(), state: c.State(), members: c.Members(), health: healthOf(c.Findings()), causes: c.History.Causes()}
 	v.past = c.Past
 	if v.state.Outage() != nil {
 		return v

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -169,8 +170,8 @@ func (w *world) start(id string) {
 		Holders: func(key string) []history.Holding {
 			return locked(w, func() []history.Holding { return w.holders[key] })()
 		},
-		Health: locked(w, func() apitypes.Health { return w.health }),
-		Jobs:   b.Look, Past: b.Past,
+		Findings: locked(w, func() finding.List { return findingsOf(w.health) }),
+		Jobs:     b.Look, Past: b.Past,
 	}
 	running.Go(func() { n.Run(ctx, c) })
 }

@@ -49,6 +49,33 @@ func (e *Event) harms() (kind events.Kind, n int) {
 	return e.Kind, 1
 }
 
+const (
+	// maxOmissionTimes limits an omissionTimes, and omissionMinutes is for how long it keeps a time.
+	maxOmissionTimes = 4096
+	omissionMinutes  = 31
+)
+
+// omissionTimes has the time of each key's last event in a minute that was only counted. Without it, harm would seem
+// to end with the minute's first events. Only this process knows it. Its zero value is empty.
+type omissionTimes struct {
+	last   map[keyMinute]units.Micros
+	minute uint32 // the latest
+}
+
+func (o *omissionTimes) note(key string, at units.Micros) {
+	if o.last == nil {
+		o.last = map[keyMinute]units.Micros{}
+	}
+	place := keyMinute{key, minuteOf(at)}
+	if place.minute > o.minute {
+		o.minute = place.minute
+		maps.DeleteFunc(o.last, func(old keyMinute, _ units.Micros) bool { return old.minute+omissionMinutes < o.minute })
+	}
+	if last, isKnown := o.last[place]; isKnown || len(o.last) < maxOmissionTimes {
+		o.last[place] = max(last, at)
+	}
+}
+
 // namedMinute has the counts of a key, of a client as in clientName, or of everything if it has no name.
 type namedMinute struct {
 	name string

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
@@ -25,6 +26,7 @@ func (s *Store) Evidence(from, to units.Micros) (found Evidence) {
 	s.mu.Lock()
 	log, minutes := s.log.clone(), s.minutesWithOmissions(from, to)
 	found.DroppedUntil = slices.Max(s.log.lost[:])
+	lastOmitted := maps.Clone(s.omitted.last)
 	s.mu.Unlock()
 
 	topics := []Topic{TopicWait, TopicRejection, TopicFailure, TopicLost}
@@ -44,6 +46,7 @@ func (s *Store) Evidence(from, to units.Micros) (found Evidence) {
 			known[minuteOf(c.At)] += c.N
 		}
 		if c.isExplained && c.Kind != events.Expired && from <= c.At && c.At <= to {
+			c.At = max(c.At, min(lastOmitted[keyMinute{c.Key, minuteOf(c.At)}], to))
 			found.Counted = append(found.Counted, c)
 		}
 	}

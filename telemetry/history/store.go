@@ -80,6 +80,7 @@ type Store struct {
 	missed      units.Micros // Unix time of the last event that was not even counted
 	log         eventLog
 	intake      intake
+	omitted     omissionTimes
 	keys        map[string]*key    // also the counts of clients; see clientName
 	recent      list.List          // of *key, the last changed one first
 	inKeys      int                // bytes
@@ -207,6 +208,9 @@ func (s *Store) add(e *events.Event, at units.Micros) {
 		unusual := eventOf(e, at)
 		t.room = unusual.room()
 		t.fate = s.take(k, unusual)
+		if t.fate == omitted {
+			s.omitted.note(k.name, at)
+		}
 	} else if isSkip(e.Kind) {
 		k.skipLast(eventOf(e, at), s.stamp)
 	}

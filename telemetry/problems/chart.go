@@ -14,8 +14,8 @@ const (
 	shortPause = 65 * second
 )
 
-// chartOf spreads some counts over the parts of a range, in hundredths. It returns nil if there are none.
-func chartOf(counts []Count, asked units.Span) []int64 {
+// ChartOf spreads some counts over the parts of a range, in hundredths. It returns nil if there are none.
+func ChartOf(counts []Count, asked units.Span) []int64 {
 	if len(counts) == 0 {
 		return nil
 	}

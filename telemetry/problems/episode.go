@@ -25,7 +25,7 @@ const (
 	Repeated       Symptom = "repeated"    // a task ran twice; only in episodes that 0.11.0 has stored
 	Lost           Symptom = "lost"
 	Revoked        Symptom = "revoked" // by an admin, or by another client
-	OfServer       Symptom = "server"  // it has a Finding
+	OfServer       Symptom = "server"  // it has a Fact
 	FailedRun      Symptom = "failed_run"
 	MissedRun      Symptom = "missed_run"
 	JobAlert       Symptom = "job_alert" // a bad state without a failed or missed run
@@ -106,7 +106,7 @@ type Episode struct {
 	Longest      units.Millis `json:"longest,omitempty"` // of the harms
 	Cause        Cause        `json:"cause,omitzero"`
 
-	Finding *Finding `json:"fact,omitempty"` // only for OfServer
+	Fact *Fact `json:"fact,omitempty"` // only for OfServer
 }
 
 // Count is how many harms ended in a part of an episode.
@@ -118,7 +118,7 @@ type Count struct {
 
 // IsHarmless reports whether the episode is only a change.
 func (e *Episode) IsHarmless() bool {
-	return e.Symptom.isHarmless() || e.Finding != nil && e.Finding.Neutral
+	return e.Symptom.isHarmless() || e.Fact != nil && e.Fact.Neutral
 }
 
 // MayGoOn reports whether a judgment at some time needs a stored episode.

@@ -66,16 +66,16 @@ func (p *Problem) Explanation(now units.Millis) Explanation {
 		Effects: p.effects(), Symptom: e.Symptom, Measure: e.Cause.Measure, Also: e.Cause.Also, Counts: main.Counts(),
 	}
 	x.Keys, x.Clients, _ = main.victims()
-	for _, one := range where(main, func(e *Episode) bool { return e.Finding == nil || len(e.Counts) == 0 }) {
-		x.Times = append(x.Times, cmp.Or(one.Span, units.Span{From: now, To: now})) // a state may know only the present
+	for _, one := range where(main, func(e *Episode) bool { return e.Fact == nil || len(e.Counts) == 0 }) {
+		x.Times = append(x.Times, one.Span)
 	}
-	for _, c := range x.Counts { // a finding's span includes the pauses between its occurrences
+	for _, c := range x.Counts { // a fact's span includes the pauses between its occurrences
 		x.Times = append(x.Times, c.Span)
 	}
 	x.Times = units.United(x.Times, margin)
 	x.Last, x.Explained = lastOf(x.Times), lastOf(x.Times)
 
-	if f := e.Finding; f != nil {
+	if f := e.Fact; f != nil {
 		x.Harm, x.Cause, x.Advice = f.Headline+".", cmp.Or(f.Detail, f.Summary), f.advice()
 		if f.Neutral { // its headline only repeats its title, and its detail may leave out its summary
 			x.Harm, x.Cause = "", f.Summary+" "+strings.TrimSpace(strings.TrimPrefix(f.Detail, f.Summary))
@@ -89,32 +89,7 @@ func (p *Problem) Explanation(now units.Millis) Explanation {
 			x.Effects = where(x.Effects, func(effect Effect) bool { return !strings.Contains(ongoing, effect.Text) })
 		}
 	}
-	if p.State != nil {
-		x.addState(p)
-	}
 	return x
-}
-
-// addState adds the sentences of a problem's state, of which its detail has one in each line.
-func (x *Explanation) addState(p *Problem) {
-	s := p.State.Finding
-	x.Present = strings.FieldsFunc(s.Detail, func(r rune) bool { return r == '\n' })
-	if !p.StateLeads {
-		return
-	}
-	first := x.Present[0]
-	x.Present = x.Present[1:]
-	switch {
-	case p.State == p.Main():
-		x.Harm, x.Cause, x.Advice = first, "", ""
-	case x.Symptom == JobAlert && s.Kind == "job": // its episodes only count the alerts
-		x.Harm, x.Cause = first, ""
-	case x.Symptom == FailedRun && s.Kind == "job" && s.Run.Token != 0: // the cause describes the same run
-	case s.Kind == "deadlock":
-		x.Harm, x.Cause, x.Keys = first, x.Harm, p.State.Keys
-	default:
-		x.Harm = first
-	}
 }
 
 // Onset returns when the culprit began what led to the harm: its hold, or the silence before it lost its lock.
@@ -143,11 +118,11 @@ func (e *Episode) Suspect() string {
 func (p *Problem) effects() (list []Effect) {
 	main, _ := p.Parts[0].total()
 	for _, part := range p.Parts[1:] {
-		if f := part[0].Finding; f != nil {
+		if f := part[0].Fact; f != nil {
 			list = append(list, Effect{f.Title, f.Where, f.Headline + ". " + f.Detail})
 			continue
 		}
-		effect, isOfFault := Effect{part.title(), FirstOf(part.places()), part.Harm()}, p.Main().Finding != nil
+		effect, isOfFault := Effect{part.title(), FirstOf(part.places()), part.Harm()}, p.Main().Fact != nil
 		if part[0].causeID() != p.Main().causeID() && !isOfFault {
 			effect.Text = strings.TrimSpace(effect.Text + " " + part.Cause())
 		}

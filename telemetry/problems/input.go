@@ -29,7 +29,8 @@ type Input struct {
 	Faults     []Fault
 	Victims    map[uint64]bool // the tokens of the locks that the history knows to be lost in an outage
 	Commits    []Commit
-	Cleared    map[Suspicion]bool // those that the records have disproved
+	Cleared    map[Suspicion]bool      // those that the records have disproved
+	Succeeded  map[string]units.Millis // by job: when its last success ended
 	Rollouts   []rollouts.Rollout
 	FirstSeen  map[string]units.Millis // by client
 	Earlier    []*Episode              // the stored ones that may still go on
@@ -110,4 +111,6 @@ type Grant struct {
 	Token  uint64
 	Holder lock.Holder
 	Held   units.Millis // when the wait ended
+
+	WasStuck bool // it has made its lock stuck
 }

@@ -16,8 +16,8 @@ const (
 	sustained = 3
 	// maxEpisodes limits the result of one judgment.
 	maxEpisodes = 200
-	// maxOverdue limits how long an episode counts as current after its last harm.
-	maxOverdue = 100 * second
+	// lingering is how long an episode is current after its last harm.
+	lingering = 2 * minute
 )
 
 // judgment has the Input with its indexes. Each list has the earliest end first.
@@ -234,13 +234,16 @@ func (j *judgment) episodeOf(symptom Symptom, calls []*Call) *Episode {
 	e := &Episode{
 		Symptom: symptom, Span: spanOf(calls), Namespace: calls[0].Namespace, Pattern: calls[0].Pattern,
 		Keys: namesIn(calls, byKey), Clients: namesIn(calls, byClient), Programs: namesIn(calls, byProgram),
-		Noticed: calls[0].To, CurrentUntil: j.overdueAt(calls),
+		Noticed: calls[0].To,
 	}
 	e.AtLeast = e.OverlapsAny(j.Incomplete)
 	var sum float64
 	for i, c := range calls {
 		e.Longest = max(e.Longest, c.Length())
 		e.AtLeast = e.AtLeast || c.IsOpen
+		if !j.hasRecovered(symptom, c) {
+			e.CurrentUntil = c.To + lingering
+		}
 		if i == 0 || c.To/minute != calls[i-1].To/minute {
 			e.Counts, sum = append(e.Counts, Count{Span: c.Span}), 0
 		}
@@ -253,20 +256,14 @@ func (j *judgment) episodeOf(symptom Symptom, calls []*Call) *Episode {
 	return e
 }
 
-// overdueAt returns until when an episode may still be going on. One brief burst promises no further harm.
-func (j *judgment) overdueAt(calls []*Call) units.Millis {
-	last := lastOf(calls)
-	switch {
-	case slices.ContainsFunc(calls, func(c *Call) bool { return c.IsOpen }):
-		return j.Now + Period + Step
-	case last.To-calls[0].To < Step:
-		return 0
+// hasRecovered reports whether a job has succeeded since one of its harms. An alert ends only after that success.
+func (j *judgment) hasRecovered(symptom Symptom, c *Call) bool {
+	harmed := c.To
+	if symptom == JobAlert {
+		harmed = c.From
 	}
-	var longestPause units.Millis
-	for i := 1; i < len(calls); i++ {
-		longestPause = max(longestPause, calls[i].To-calls[i-1].To)
-	}
-	return last.To + min(2*longestPause+2*Step, maxOverdue)
+	isOfJob := symptom.IsOfJob() || symptom == Lost
+	return isOfJob && !symptom.isSafety() && !c.IsOpen && j.Succeeded[c.Key] >= harmed
 }
 
 // explain returns the cause of an episode's harms.

@@ -15,7 +15,7 @@ func (p Part) whichTime() string {
 	main := p.main()
 	isRepeat := func(e *Episode) bool { return e != main && (e.Pattern == main.Pattern || !e.isNear(main)) }
 	isLater := func(e *Episode) bool { return isRepeat(e) && e.To > main.To }
-	isDescribedInPart := main.Finding != nil && main.Finding.Unit != "" && main.From < main.Finding.Since-margin
+	isDescribedInPart := main.Fact != nil && main.Fact.Unit != "" && main.From < main.Fact.Since-margin
 	sum, _ := p.total()
 	switch {
 	case slices.ContainsFunc(p, isLater):
@@ -40,13 +40,13 @@ func (e *Episode) code() string {
 // AlertCode returns the Description.Code of a row about a job's state.
 func AlertCode(state jobs.State) string { return "job_" + string(state) }
 
-// Finding describes the episodes of one symptom. The repeats of a detector's finding share the sentences of the last.
-func (p Part) Finding() Finding {
-	if p[0].Finding != nil {
-		return *p[0].Finding
+// Fact describes the episodes of one symptom. The repeats of a detector's finding share the sentences of the last.
+func (p Part) Fact() Fact {
+	if p[0].Fact != nil {
+		return *p[0].Fact
 	}
 	e, w := p.main(), wordings[p[0].Symptom]
-	f := Finding{Admins: union(nil, e.Cause.Admin)}
+	f := Fact{Admins: union(nil, e.Cause.Admin)}
 	f.Kind, f.Severe, f.Neutral = w.kind, e.Symptom == Overlap, e.IsHarmless()
 	f.Title, f.Code, f.Unit = p.title(), e.code(), w.unit
 	f.Where, f.Who, f.Summary = FirstOf(p.places()), p.who(), strings.TrimSpace(p.Harm()+" "+p.Cause())
@@ -80,7 +80,7 @@ func (p Part) who() string {
 // names returns the keys or patterns, and the programs, of the victims and of the cause.
 func (p Part) names() (keys, programs []string) {
 	keys, _, programs = p.victims()
-	if places := p.places(); p[0].Finding == nil && (len(keys) == maxNames || len(places) > 1) {
+	if places := p.places(); p[0].Fact == nil && (len(keys) == maxNames || len(places) > 1) {
 		keys = places[:min(len(places), maxEpisodes)]
 	}
 	c := &p.main().Cause
@@ -98,7 +98,7 @@ func (p Part) names() (keys, programs []string) {
 }
 
 // addLinks adds the pages that have the evidence, the best first.
-func (p Part) addLinks(f *Finding) {
+func (p Part) addLinks(f *Fact) {
 	e, places := p.main(), p.places()
 	c := &e.Cause
 	key := e.Pattern

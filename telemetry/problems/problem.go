@@ -14,11 +14,8 @@ const margin = 30 * second
 // Problem is harm with one cause, or a harmless change. It is one row of the list.
 type Problem struct {
 	// Parts has the episodes of each symptom. The first one leads the row, and the others follow by their gravity.
-	Parts []Part
-
-	State       *Episode // of its job, key or node right now, or nil
-	StateLeads  bool     // its sentences replace those of the first part
-	HasNoLosses bool     // it is an outage, and no lock was lost around its time
+	Parts       []Part
+	HasNoLosses bool // it is an outage, and no lock was lost around its time
 }
 
 // Part has episodes of one symptom, the last one first.
@@ -54,7 +51,7 @@ func (e *Episode) causeID() causeID {
 	return id
 }
 
-// Group joins episodes, which have the gravest first, to problems. A finding joins only its own repeats.
+// Group joins episodes, which have the gravest first, to problems. A fact joins only its own repeats.
 func Group(episodes []*Episode) (list []*Problem) {
 	type member struct {
 		*Episode
@@ -82,7 +79,7 @@ func Group(episodes []*Episode) (list []*Problem) {
 		ofProgram[e.Cause.Program] = append(ofProgram[e.Cause.Program], m)
 	}
 	for _, own := range members {
-		list = append(list, problemOf(own))
+		list = append(list, ProblemOf(own))
 	}
 	return list
 }
@@ -101,9 +98,17 @@ func (e *Episode) prefix() string {
 	return cmp.Or(g.Prefix(), e.Pattern)
 }
 
+// isOtherOutage reports whether two episodes are each due to one long hold of another key. A row names only one hold,
+// so they share it only if one client had both at the same time.
+func (e *Episode) isOtherOutage(other *Episode) bool {
+	isOutage := func(c *Cause) bool { return c.Kind == LongHold && c.Key != "" && c.Is >= float64(LongWait) }
+	areTogether := e.isNear(other) && e.Cause.Client == other.Cause.Client
+	return isOutage(&e.Cause) && isOutage(&other.Cause) && e.Cause.Key != other.Cause.Key && !areTogether
+}
+
 // belongsWith reports whether an episode repeats one that is at least as grave, shares its cause, or is its effect.
 func (e *Episode) belongsWith(graver *Episode) bool {
-	if e.Namespace != graver.Namespace {
+	if e.Namespace != graver.Namespace || e.isOtherOutage(graver) {
 		return false
 	}
 	isSamePattern := e.Pattern == graver.Pattern
@@ -150,8 +155,8 @@ func PartsOf(episodes []*Episode) (parts []Part) {
 	return parts
 }
 
-// problemOf returns the problem that consists of some episodes, or nil if there are none.
-func problemOf(episodes []*Episode) *Problem {
+// ProblemOf returns the problem that consists of some episodes, or nil if there are none.
+func ProblemOf(episodes []*Episode) *Problem {
 	parts := PartsOf(episodes)
 	if parts == nil {
 		return nil
@@ -176,9 +181,9 @@ func leadOf(parts []Part) int {
 	})
 }
 
-// Has reports whether a test is true for any of the problem's episodes.
+// Has reports whether a test is true for any of the problem's episodes. p may be nil.
 func (p *Problem) Has(matches func(*Episode) bool) bool {
-	return slices.ContainsFunc(p.Parts, func(part Part) bool { return slices.ContainsFunc(part, matches) })
+	return p != nil && slices.ContainsFunc(p.Parts, func(part Part) bool { return slices.ContainsFunc(part, matches) })
 }
 
 // Includes reports whether the problem has an episode, or a part of it.
@@ -186,9 +191,18 @@ func (p *Problem) Includes(e *Episode) bool {
 	return p.Has(func(own *Episode) bool { return own.ID == e.ID && own.Pattern == e.Pattern })
 }
 
+// HasOtherCause reports whether the problem has a symptom of some episodes on their pattern, but for another reason.
+func (p *Problem) HasOtherCause(others []*Episode) bool {
+	return slices.ContainsFunc(others, func(other *Episode) bool {
+		return p.Has(func(e *Episode) bool {
+			return e.Symptom == other.Symptom && e.Pattern == other.Pattern && e.causeID() != other.causeID()
+		})
+	})
+}
+
 // Only returns the problem with those of its episodes for which a test is true, or nil if there are none.
 func (p *Problem) Only(matches func(*Episode) bool) *Problem {
-	return problemOf(where(slices.Concat(p.Parts...), matches))
+	return ProblemOf(where(slices.Concat(p.Parts...), matches))
 }
 
 // Without returns what remains of the problem without some episodes, or nil if no harm does.
@@ -218,7 +232,7 @@ func (p *Problem) In(asked units.Span, isCurrent func(*Episode) bool) *Problem {
 			kept = append(kept, &cut)
 		}
 	}
-	return problemOf(kept)
+	return ProblemOf(kept)
 }
 
 // During returns the whole episodes that happened at the same time as a span, or nil. It follows the leading one to its
@@ -235,10 +249,8 @@ func (p *Problem) overlapping(asked units.Span) *Problem {
 	return p.Only(func(e *Episode) bool { return e.Overlaps(asked.Widened(margin)) })
 }
 
-// IsCurrent reports whether the problem's state or any of its harms goes on, or the change if it has no harm.
-func (p *Problem) IsCurrent(now units.Millis) bool {
-	return p.hasCurrentState() || p.ongoing(now) != nil
-}
+// IsCurrent reports whether any of the problem's harms goes on, or the change if it has no harm.
+func (p *Problem) IsCurrent(now units.Millis) bool { return p.ongoing(now) != nil }
 
 // ongoing returns the part of the problem that is still happening, or nil.
 func (p *Problem) ongoing(now units.Millis) *Problem {
@@ -260,7 +272,7 @@ func (p *Problem) Main() *Episode { return p.Parts[0].main() }
 // main returns the largest episode, so that a small repeat doesn't replace its cause. Of a job's failures, findings and
 // changes it returns the last one, because their sentences describe the last run and today's value.
 func (p Part) main() *Episode {
-	if p[0].Symptom == FailedRun || p[0].Finding != nil || p[0].IsHarmless() {
+	if p[0].Symptom == FailedRun || p[0].Fact != nil || p[0].IsHarmless() {
 		return p[0]
 	}
 	return slices.MaxFunc(p, func(a, b *Episode) int { return cmp.Compare(a.size(), b.size()) })

@@ -190,7 +190,7 @@ func TestARowNamesTheGraverHarmThatFollowed(t *testing.T) {
 		blamed(Wait, "", "web-1", 0, 100, 6):         "",
 	} {
 		p := onlyProblem(t, timeouts, other)
-		if got := strings.TrimPrefix(p.Row(always, start+hour).Summary, p.Parts[0].Finding().Summary); got != want {
+		if got := strings.TrimPrefix(p.Row(always, start+hour).Summary, p.Parts[0].Fact().Summary); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -28,7 +28,7 @@ func ChangesOf(episodes []*Episode, now units.Millis) []requests.Change {
 func (e *Episode) change() requests.Change {
 	c := requests.Change{Span: e.Span, Kind: changeKinds[e.Symptom], Harmful: !e.IsHarmless()}
 	if e.Symptom == OfServer {
-		if e.Finding.SlowsCommits {
+		if e.Fact.SlowsCommits {
 			c.Kind, c.Text = "commit", "The server's commits were slow."
 		}
 		return c

@@ -3,7 +3,6 @@ package problems
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
@@ -42,14 +41,11 @@ func (r *Row) WithAdmins(text string) string {
 // RowID returns the ID of the problem's row.
 func (p *Problem) RowID() string {
 	first := p.Parts[0].first()
-	isOfHosts := p.StateLeads && (p.State.Finding.Kind == "machine" || p.State.Finding.Kind == "machines")
 	isElsewhere := func(e *Episode) bool { return e.Pattern != first.Pattern }
 	switch {
-	case first.Finding != nil:
+	case first.Fact != nil:
 		return first.Pattern
-	case p.StateLeads && p.State.Finding.Kind == "deadlock": // its waits will belong to its finding
-		return p.State.Pattern
-	case isOfHosts, first.Symptom.IsOfJob() && p.Has(isElsewhere):
+	case first.Symptom.IsOfJob() && p.Has(isElsewhere):
 		return first.ID + AllJobs
 	}
 	return first.ID
@@ -57,38 +53,35 @@ func (p *Problem) RowID() string {
 
 // Row returns the problem's row. It counts the leading symptom within a range, and its detail has the others.
 func (p *Problem) Row(asked units.Span, now units.Millis) Row {
-	lead, f := p.Parts[0], p.Parts[0].Finding()
+	lead, f := p.Parts[0], p.Parts[0].Fact()
 	r := Row{ID: p.RowID(), Description: f.Description, Current: p.IsCurrent(now)}
-	r.Severe = p.Has(func(e *Episode) bool { return e.Symptom == Overlap || e.Finding != nil && e.Finding.Severe })
+	r.Severe = p.Has(func(e *Episode) bool { return e.Symptom == Overlap || e.Fact != nil && e.Fact.Severe })
 	r.addCounts(lead, asked)
 	r.Summary = strings.TrimSpace(r.Summary + " " + p.sequel(now))
-	if lead[0].Finding != nil {
+	if lead[0].Fact != nil {
 		r.Summary = lead.whichTime() + r.Summary
 	}
 	if r.Detail == f.Summary {
 		r.Detail = ""
 	}
 	for _, part := range p.Parts {
-		own := part.Finding()
+		own := part.Fact()
 		keys, programs := part.names()
 		r.Keys, r.Programs = Union(r.Keys, keys...), Union(r.Programs, programs...)
 		r.admins, r.Run = union(r.admins, own.Admins...), cmp.Or(r.Run, own.Run)
-		if part[0].Finding != nil {
-			r.cover(part.Span())
+		if part[0].Fact != nil {
+			r.Cover(part.Span())
 		}
 	}
 	for _, effect := range p.effects() {
 		r.Detail += "\n" + effect.Title + " (" + effect.Where + "): " + effect.Text
 	}
 	r.Detail = strings.TrimSpace(r.Detail + "\n" + p.Advice())
-	if p.State != nil && p.State != lead[0] {
-		r.addState(p.State, p.StateLeads)
-	}
 	return r
 }
 
 func (r *Row) addCounts(p Part, asked units.Span) {
-	r.cover(p.Span())
+	r.Cover(p.Span())
 	counts := where(p.Counts(), func(c Count) bool { return c.Overlaps(asked) })
 	for i := range counts {
 		if r.Unit == "" {
@@ -97,53 +90,19 @@ func (r *Row) addCounts(p Part, asked units.Span) {
 		r.Count += counts[i].N
 	}
 	_, atLeast := p.total()
-	r.Chart, r.AtLeast = chartOf(counts, asked), atLeast && r.Count > 0
+	r.Chart, r.AtLeast = ChartOf(counts, asked), atLeast && r.Count > 0
 }
 
-func (r *Row) cover(s units.Span) {
+// Cover extends the row's time. The span may be zero.
+func (r *Row) Cover(s units.Span) {
 	whole := covering(units.Span{From: r.From, To: r.To}, s)
 	r.From, r.To = whole.From, whole.To
 }
 
-// addState adds the present state of the row's subject.
-func (r *Row) addState(state *Episode, leads bool) {
-	s, past := state.Finding, r.Description
-	switch {
-	case leads:
-		r.Description = s.Description
-		r.Who, r.Unit, r.Run = cmp.Or(s.Who, past.Who), past.Unit, cmp.Or(s.Run, past.Run)
-		r.Detail = strings.TrimSpace(past.Summary + "\n" + past.Detail)
-		r.cover(state.Span)
-	case s.IsOfJobs():
-		r.Kind = "job"
-		if s.Code != past.Code || s.Neutral {
-			r.Summary += " Now: " + s.Summary
-		}
-	default:
-		r.Detail = strings.TrimSpace(s.Summary + "\n" + r.Detail)
-		if s.Kind == "queue" || s.Kind == "quota" {
-			r.Kind = s.Kind
-		}
-		if isStuck := s.Kind == "queue" && state.From != 0; isStuck && s.Where == r.Where {
-			r.Title = s.Title
-		}
-	}
-	r.Severe = s.Severe || past.Severe
-	r.Keys, r.Programs = Union(r.Keys, union(nil, state.Keys...)...), Union(r.Programs, state.Programs...)
-	for _, link := range slices.Concat(past.Links, s.Links) {
-		if !slices.ContainsFunc(r.Links, func(own PageLink) bool { return own.Text == link.Text }) {
-			r.Links = append(slices.Clip(r.Links), link)
-		}
-	}
-}
-
 // sequel returns what the summary says after the leading symptom, or "".
 func (p *Problem) sequel(now units.Millis) string {
-	switch {
-	case p.Main().Finding != nil:
+	if p.Main().Fact != nil {
 		return p.faultStory()
-	case p.State != nil && p.State.Finding.IsOfJobs(): // the state says how it went on
-		return ""
 	}
 	return cmp.Or(p.stillHappening(now), p.graverEnding())
 }
@@ -153,8 +112,8 @@ func (p *Problem) faultStory() string {
 	var sentences []string
 	for _, part := range p.Parts[1:] {
 		switch e := part[0]; {
-		case e.Finding != nil && e.Finding.Kind == "stall":
-			sentences = append(sentences, e.Finding.Headline+".")
+		case e.Fact != nil && e.Fact.Kind == KindStall:
+			sentences = append(sentences, e.Fact.Headline+".")
 		case e.Symptom == Lost:
 			sum, atLeast := part.total()
 			count := Counted(int(sum.N), "lock")

@@ -150,11 +150,14 @@ func (s *Store) isDropped(old *Episode, v *Verdict) bool {
 func continued(old, found *Episode, hasBaseline bool) *Episode {
 	e := *found
 	e.ID, e.Span, e.Noticed = old.ID, old.Covering(found.Span), min(old.Noticed, found.Noticed)
-	e.CurrentUntil, e.Longest = max(old.CurrentUntil, found.CurrentUntil), max(old.Longest, found.Longest)
+	e.Longest = max(old.Longest, found.Longest)
+	if found.To < old.To {
+		e.CurrentUntil = old.CurrentUntil
+	}
 	e.Keys, e.Clients = union(old.Keys, found.Keys...), union(old.Clients, found.Clients...)
 	e.Programs, e.IsTotalRough = union(old.Programs, found.Programs...), old.IsTotalRough || found.IsTotalRough
 	hasGrown := func(c Count) bool { // a state, such as that a node is down, counts once however long it lasts
-		isState := found.Finding != nil || c.N == 0 && c.Of == 0 || found.Symptom == RateChanged
+		isState := found.Fact != nil || c.N == 0 && c.Of == 0 || found.Symptom == RateChanged
 		isLonger := func(later Count) bool { return later.From == c.From && later.To > c.To }
 		return isState && slices.ContainsFunc(found.Counts, isLonger)
 	}
@@ -169,7 +172,7 @@ func continued(old, found *Episode, hasBaseline bool) *Episode {
 	switch {
 	case hasBaseline:
 	case found.To <= old.To:
-		e.Cause, e.Finding = old.Cause, old.Finding
+		e.Cause, e.Fact = old.Cause, old.Fact
 	case is.Kind == "", neededBaseline && !hasNewCulprit:
 		e.Cause = old.Cause
 	}
@@ -294,12 +297,12 @@ func (s *Store) Episodes() (list []*Episode) {
 	return list
 }
 
-// Problems returns the result of Group for all episodes without a Finding. Callers share it.
+// Problems returns the result of Group for all episodes without a Fact. Callers share it.
 func (s *Store) Problems() []*Problem {
 	s.grouping.Lock()
 	defer s.grouping.Unlock()
 	if stamp := s.Stamp(); stamp != s.groupedAt {
-		judged := where(s.Episodes(), func(e *Episode) bool { return e.Finding == nil })
+		judged := where(s.Episodes(), func(e *Episode) bool { return e.Fact == nil })
 		s.grouped, s.groupedAt = Group(judged), stamp
 	}
 	return s.grouped

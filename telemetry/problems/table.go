@@ -95,7 +95,7 @@ func (r row) isInvalid() bool {
 	if e == nil {
 		return r.Coverage == nil
 	}
-	lacksFinding := e.Symptom == OfServer && e.Finding == nil
-	lacksParts := !e.Withdrawn && (lacksFinding || len(e.Counts) == 0)
+	lacksFact := e.Symptom == OfServer && e.Fact == nil
+	lacksParts := !e.Withdrawn && (lacksFact || len(e.Counts) == 0)
 	return r.Coverage != nil || e.ID == "" || lacksParts || len(e.Counts) > maxCounts
 }

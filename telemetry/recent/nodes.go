@@ -132,7 +132,7 @@ func (all Slots) touches(s *Slot) bool {
 }
 
 // episode begins the episode of some slow slots. Its link shows their last series.
-func (all Slots) episode(kind, title, node, headline string) (*problems.Episode, *problems.Finding) {
+func (all Slots) episode(kind, title, node, headline string) (*problems.Episode, *problems.Fact) {
 	rounded := func(at units.Millis) units.Millis { return units.UnixMillis(at.Time().Truncate(SlotTime)) }
 	e, f := problems.Detected(kind, title, node, "")
 	var starts []units.Millis // of the series
@@ -149,7 +149,7 @@ func (all Slots) episode(kind, title, node, headline string) (*problems.Episode,
 
 func slowDisk(all, slow, slowCommits Slots) *problems.Episode {
 	node := slow[0].Node
-	e, f := slow.episode("disk", "Slow disk", node, "The disk of "+nodeName(node)+" was slow")
+	e, f := slow.episode(problems.KindDisk, "Slow disk", node, "The disk of "+nodeName(node)+" was slow")
 	f.Detail = "Writes took " + syncs.figures(slow, all.of(node)) + "."
 	f.Summary = f.Detail
 	meanwhile := slices.DeleteFunc(slices.Clone(slowCommits), func(s *Slot) bool { return !slow.touches(s) })
@@ -180,7 +180,7 @@ func commitText(slow, all Slots) string {
 
 func slowReplication(all, slow Slots) *problems.Episode {
 	last := slow[len(slow)-1]
-	e, f := slow.episode("commits", "Slow commits", last.Node, "Commits were slow on "+nodeName(last.Node))
+	e, f := slow.episode(problems.KindCommits, "Slow commits", last.Node, "Commits were slow on "+nodeName(last.Node))
 	f.SlowsCommits = true
 	f.Summary = "A commit took " + commits.figures(slow, all) + "."
 	f.Detail = commitText(slow, all) + " No slow disk was recorded, so check the CPU load"
@@ -193,7 +193,7 @@ func slowReplication(all, slow Slots) *problems.Episode {
 
 // stalls returns one episode for the times in which a node's process didn't run.
 func (all Slots) stalls() []*problems.Episode {
-	e, f := problems.Detected("stall", "Server stood still", all[0].Node, "time")
+	e, f := problems.Detected(problems.KindStall, "Server stood still", all[0].Node, "time")
 	var sum Timing
 	for _, s := range all {
 		if s.Stall >= minStall {

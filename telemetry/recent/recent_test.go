@@ -73,7 +73,7 @@ func TestEachIncidentIsOneEpisodeTenMinutesLater(t *testing.T) {
 	} {
 		all := halfHour(inject)
 		found := all.Episodes(start + 15*units.MinuteMillis)
-		if len(found) != 1 || !strings.Contains(found[0].Finding.Headline+": "+found[0].Finding.Detail, want) {
+		if len(found) != 1 || !strings.Contains(found[0].Fact.Headline+": "+found[0].Fact.Detail, want) {
 			t.Errorf("got %+v, want one episode with %q", found, want)
 			continue
 		}
@@ -195,7 +195,7 @@ func TestADiskThatIsAlwaysSlowStillDelaysTheCommits(t *testing.T) {
 			s.Syncs, s.Commits = steady(20, 400*ms), steady(20, commit)
 		}
 		found := all.Episodes(start)
-		if len(found) != 1 || found[0].Finding.SlowsCommits != want || strings.Contains(found[0].Finding.Summary, "instead") {
+		if len(found) != 1 || found[0].Fact.SlowsCommits != want || strings.Contains(found[0].Fact.Summary, "instead") {
 			t.Errorf("with commits of %v: got %+v", commit, found)
 		}
 	}

@@ -2,14 +2,12 @@ package diagnosis
 
 import (
 	"cmp"
-	"fmt"
-	"math"
 	"net/url"
 	"slices"
+	"strconv"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
-	"github.com/ticketing-io/ticketing/admin/manual/explain"
-	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
@@ -18,55 +16,61 @@ const (
 	// maxConcerns is how many deadlocks, jobs without an incident, stuck locks, queues and quotas the attention names,
 	// of each. One more item counts the rest.
 	maxConcerns = 5
+	// maxQueues is the same limit for the complete findings about queues, of which there can be thousands.
+	maxQueues = 100
 	// nearQuota is the part of a namespace's quota from which it needs attention.
 	nearQuota = 0.8
 )
 
 func keyPage(page, key string) string { return page + "?key=" + url.QueryEscape(key) }
 
-// oneLine returns a line of a concern. topic is "" if the manual has nothing to add to it.
-func oneLine(topic, format string, args ...any) []apitypes.Notice {
-	return []apitypes.Notice{{Message: fmt.Sprintf(format, args...), Topic: topic}}
+func linkTo(text, page string) []apitypes.PageLink {
+	return []apitypes.PageLink{{Text: text, Page: page}}
 }
 
-// survey collects the concerns about the keys of a scope. Those about the server concern everybody.
+var (
+	whoFillsIt = apitypes.PageLink{Text: "Show who uses the most", Page: "clients?show=namespaces"}
+	showJobs   = apitypes.PageLink{Text: "Show all jobs", Page: "jobs"}
+	showQueues = apitypes.PageLink{Text: "Show all queues", Page: "keys?contended=1&sort=waiters&order=desc"}
+	showLimits = apitypes.PageLink{Text: "Show the limits", Page: "cluster?show=limits"}
+)
+
+// survey collects the findings about the keys of a scope. Those about the server concern everybody.
 type survey struct {
 	*Present
 	within scope.Scope
-	items  []apitypes.Concern
+	found  finding.List
 	counts *apitypes.CauseCounts
-	// explained has the keys whose holders and waiters an earlier item explains.
+	// explained has the keys whose holders and waiters an earlier finding explains.
 	explained map[string]bool
 	// isComplete means that no list is shortened.
 	isComplete bool
 }
 
-// most returns how many items a list with some limit may have.
-func (s *survey) most(limit int) int {
-	if s.isComplete {
-		return math.MaxInt
+// Findings returns all findings about the server and the keys of a scope, one for each cause, the severe ones first.
+func (p *Present) Findings(within scope.Scope) finding.List {
+	return (&survey{Present: p, within: within, isComplete: true}).findings()
+}
+
+// Attention returns the first findings of each kind as the API's items. allClear is what it says if nothing is wrong.
+func (p *Present) Attention(within scope.Scope, allClear string) *apitypes.Attention {
+	s := survey{Present: p, within: within}
+	found := s.findings().Where(func(f *finding.Finding) bool { return !f.Kind.Neutral })
+	a := &apitypes.Attention{Items: []apitypes.Concern{}, Causes: s.counts}
+	for _, f := range found {
+		a.Items = append(a.Items, f.Concern())
 	}
-	return limit
+	if p.KnowsLocks && len(found) == 0 {
+		a.AllClear = allClear
+	}
+	return a
 }
 
-// AttentionOf lists what is wrong with the server, and with the keys of a scope. allClear is what it says if nothing is.
-func AttentionOf(p *Present, within scope.Scope, allClear string) *apitypes.Attention {
-	return (&survey{Present: p, within: within}).attention(allClear)
-}
-
-// CompleteAttentionOf is AttentionOf with an item for every job, key and namespace that has a problem.
-func CompleteAttentionOf(p *Present, within scope.Scope) *apitypes.Attention {
-	return (&survey{Present: p, within: within, isComplete: true}).attention("")
-}
-
-func (s *survey) attention(allClear string) *apitypes.Attention {
-	p := s.Present
-	s.items, s.explained = []apitypes.Concern{}, map[string]bool{}
-	h := &p.Health
-	isElsewhere := func(n apitypes.Notice) bool { return isAboutNodes(n) || n.HasCause(causeDeadlock) }
-	s.addNodes(h, p.Clustered)
-	s.addNotices("problem", slices.DeleteFunc(slices.Clone(h.Problems), isElsewhere))
-	if p.KnowsLocks {
+func (s *survey) findings() finding.List {
+	s.explained = map[string]bool{}
+	s.addNodes()
+	s.addByName(func(f *finding.Finding) bool { return f.Kind.Level >= finding.Degraded && !f.IsAboutNodes() })
+	if s.KnowsLocks {
 		s.addDeadlocks()
 		s.addJobs()
 		s.addStuckLocks()
@@ -74,149 +78,115 @@ func (s *survey) attention(allClear string) *apitypes.Attention {
 		s.addNearLimits()
 		s.addNearQuotas()
 	}
-	s.addNotices("warning", slices.Concat(h.Warnings, h.Advisories))
+	s.addByName(func(f *finding.Finding) bool { return f.Kind.Level == finding.Warning })
+	s.addByName(func(f *finding.Finding) bool { return f.Kind.Level == finding.Advisory })
+	others := s.found.Where(func(f *finding.Finding) bool { return !f.IsSevere() })
+	return append(s.found.Where((*finding.Finding).IsSevere), others...)
+}
 
-	severeFirst := slices.DeleteFunc(slices.Clone(s.items), func(c apitypes.Concern) bool { return !c.Severe })
-	others := slices.DeleteFunc(s.items, func(c apitypes.Concern) bool { return c.Severe })
-	f := &apitypes.Attention{Items: append(severeFirst, others...), Causes: s.counts}
-	if p.KnowsLocks && len(f.Items) == 0 {
-		f.AllClear = allClear
+// addSome adds a finding for each element of a list. Beyond a limit, one of the kind more stands for the rest.
+func addSome[T any](s *survey, list []T, limit int, describe func(T) finding.Finding, more *finding.Kind, all apitypes.PageLink) {
+	for i, element := range list {
+		if i == limit && !s.isComplete || i == maxQueues && more.Group == finding.LongWait.Group {
+			facts := finding.Facts{"shown": i, "total": len(list), "rest": len(list) - i}
+			s.found = append(s.found, finding.Finding{Kind: more, Facts: facts, Links: []apitypes.PageLink{all}})
+			return
+		}
+		s.found = append(s.found, describe(element))
+	}
+}
+
+// where returns the elements for which a test is true.
+func where[T any](list []T, isWanted func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(element T) bool { return !isWanted(element) })
+}
+
+// addNodes adds one finding for all nodes, because a node that is down also costs the fault tolerance or the leader.
+func (s *survey) addNodes() {
+	all := s.OfServer.Where((*finding.Finding).IsAboutNodes)
+	if all == nil {
+		return
+	}
+	first := all[0]
+	first.Effects = all[1:]
+	if s.Clustered {
+		first.Links = linkTo("Show the nodes", "cluster")
+	}
+	s.found = append(s.found, first)
+}
+
+// addByName adds some findings about the server. Those with the same name become one, as they do for a pager.
+func (s *survey) addByName(isWanted func(*finding.Finding) bool) {
+	places := map[string]int{}
+	for _, f := range s.OfServer.Where(isWanted) {
+		if place, isSeen := places[f.Name()]; isSeen {
+			s.found[place].Effects = append(s.found[place].Effects, f)
+			continue
+		}
+		places[f.Name()], s.found = len(s.found), append(s.found, f)
+	}
+}
+
+func (s *survey) addDeadlocks() {
+	isInScope := func(step service.Step) bool { return s.within.Contains(step.Holds) }
+	cycles := where(s.Deadlocks, func(cycle service.Deadlock) bool { return slices.ContainsFunc(cycle, isInScope) })
+	for _, step := range slices.Concat(cycles...) {
+		s.explained[step.Holds] = true
+	}
+	all := apitypes.PageLink{Text: "Show all deadlocks", Page: "history?kind=deadlock"}
+	addSome(s, cycles, maxConcerns, s.deadlockFinding, finding.MoreDeadlocks, all)
+}
+
+// deadlockFinding offers a stop if a holder allows it, and else leads to a release.
+func (s *survey) deadlockFinding(cycle service.Deadlock) finding.Finding {
+	f := DeadlockOf(cycle)
+	for _, step := range cycle[:len(f.Keys)] {
+		addSource(&f, s.Key(step.Holds), step.Token)
+	}
+	f.Links = linkTo("Show the lock to release", keyPage("key", cycle[0].Holds))
+	if at := slices.IndexFunc(cycle, isStoppable); at >= 0 {
+		f.Links = linkTo("Show the lock", keyPage("key", cycle[at].Holds))
+		f.Stop = s.stopTargetOf(cycle[at].Holds, cycle[at].Token, cycle[at].Holder)
 	}
 	return f
 }
 
-// addRest adds the item that stands for those beyond maxConcerns. what is a plural.
-func (s *survey) addRest(kind string, total int, severe bool, what string, link apitypes.PageLink) {
-	if total <= s.most(maxConcerns) {
-		return
-	}
-	s.items = append(s.items, apitypes.Concern{
-		Kind: kind, Label: fmt.Sprintf("%d more", total-maxConcerns), Severe: severe, Title: fmt.Sprintf("%d more", total-maxConcerns),
-		Lines: oneLine("", "only %d of %d %s are shown", maxConcerns, total, what), Links: []apitypes.PageLink{link},
-	})
-}
-
-// addNodes adds one item for all problems of the nodes, because a node that is down also costs the fault tolerance or the leader.
-func (s *survey) addNodes(h *apitypes.Health, clustered bool) {
-	problems := slices.DeleteFunc(slices.Clone(h.Problems), func(n apitypes.Notice) bool { return !isAboutNodes(n) })
-	if len(problems) == 0 {
-		return
-	}
-	c := apitypes.Concern{Kind: "nodes", Label: "nodes", Lines: problems}
-	if h.State == apitypes.StateUnavailable {
-		c.Kind, c.Label, c.Severe = "outage", "no locks are granted", true
-	}
-	if clustered {
-		c.Links = []apitypes.PageLink{{Text: "Show the nodes", Page: "cluster"}}
-	}
-	s.items = append(s.items, c)
-}
-
-// addNotices adds one item for the notices with the same name, as a pager has one incident for them.
-func (s *survey) addNotices(kind string, notices []apitypes.Notice) {
-	places := map[string]int{}
-	for _, n := range notices {
-		n.WithoutKeys = nil
-		place, seen := places[n.Name]
-		if seen {
-			s.items[place].Lines = append(s.items[place].Lines, n)
-			continue
-		}
-
-		c := apitypes.Concern{Kind: kind, Label: kind, Lines: []apitypes.Notice{n}}
-		if n.Kind == apitypes.KindLimitReached {
-			c.Kind, c.Label, c.Severe = "limit", "limit reached", true
-			c.Links = []apitypes.PageLink{whoFillsIt, showLimits}
-		}
-		places[n.Name] = len(s.items)
-		s.items = append(s.items, c)
-	}
-}
-
-var (
-	whoFillsIt = apitypes.PageLink{Text: "Show who uses the most", Page: "clients?show=namespaces"}
-	showJobs   = apitypes.PageLink{Text: "Show all jobs", Page: "jobs"}
-	showLimits = apitypes.PageLink{Text: "Show the limits", Page: "cluster?show=limits"}
-)
-
-func (s *survey) addDeadlocks() {
-	total := 0
-	for _, cycle := range s.Deadlocks {
-		inScope := slices.ContainsFunc(cycle, func(step service.Step) bool { return s.within.Contains(step.Holds) })
-		if !inScope {
-			continue
-		}
-		for _, step := range cycle {
-			s.explained[step.Holds] = true
-		}
-		total++
-		if total <= s.most(maxConcerns) {
-			s.items = append(s.items, s.deadlockConcern(cycle))
-		}
-	}
-	s.addRest("deadlock", total, true, "deadlocks", apitypes.PageLink{Text: "Show all deadlocks", Page: "history?kind=deadlock"})
-}
-
-// deadlockConcern advises what DeadlockOf does, with actions instead of commands: a stop if a holder allows it, and else a release.
-func (s *survey) deadlockConcern(cycle service.Deadlock) apitypes.Concern {
-	c := apitypes.Concern{Kind: "deadlock", Label: "deadlock", Severe: true, Lines: oneLine(explain.Deadlock, "%s", cycleText(cycle))}
-	c.Title, c.Where = TitleDeadlock, cycle[0].Holds
-	for _, step := range cycle[:min(len(cycle), deadlockSteps)] {
-		addSource(&c, s.Key(step.Holds), step.Token)
-		c.Keys = append(c.Keys, step.Holds)
-		c.Programs = append(c.Programs, grouping.ProgramOf(step.Holder))
-	}
-	step, found := stoppableStep(cycle)
-	if !found {
-		c.Lines[0].Hint = "To break the deadlock, kill the process of " + nameOf(cycle[0].Holder) + ". Then force the release of its lock."
-		c.Links = []apitypes.PageLink{{Text: "Show the lock to release", Page: keyPage("key", cycle[0].Holds)}}
-		return c
-	}
-
-	c.Lines[0].Hint = "To break the deadlock, stop " + nameOf(step.Holder) + ". " +
-		"If that fails, kill its process and force the release of its lock."
-	c.Links = []apitypes.PageLink{{Text: "Show the lock", Page: keyPage("key", step.Holds)}}
-	c.Stop = s.stopTargetOf(step.Holds, step.Token, step.Holder)
-	return c
-}
-
 func (s *survey) addNearLimits() {
 	for _, l := range s.Limits {
-		isNear := !l.Rejecting && l.Use >= l.AcceptBelow
-		if !isNear {
-			continue
+		if !l.Rejecting && l.Use >= l.AcceptBelow {
+			s.found = append(s.found, finding.Finding{
+				Kind: finding.NearLimit, Subject: finding.Subject{Limit: l.Name},
+				Facts: finding.Facts{"name": l.Name, "use": l.Use, "limit": l.Limit, "reject": l.RejectAt},
+				Links: []apitypes.PageLink{whoFillsIt, showLimits},
+			})
 		}
-		lines := oneLine(explain.Admission,
-			"%s: %d of %d are in use; at %d, new acquires fail as busy", l.Name, l.Use, l.Limit, l.RejectAt)
-		links := []apitypes.PageLink{whoFillsIt, showLimits}
-		s.items = append(s.items, apitypes.Concern{Kind: "limit", Label: "near a limit", Lines: lines, Links: links, Where: l.Name})
 	}
-
-	conns := s.Connections
-	if conns.Limit > 0 && 100*conns.Use >= service.AcceptPercent*conns.Limit {
-		lines := oneLine(explain.Connections,
-			"connections: %d of %d are open; at the limit, new clients can't connect", conns.Use, conns.Limit)
-		links := []apitypes.PageLink{{Text: "Show the connections", Page: "clients"}}
-		s.items = append(s.items, apitypes.Concern{Kind: "limit", Label: "near a limit", Lines: lines, Links: links, Where: "connections"})
+	if c := s.Connections; c.Limit > 0 && 100*c.Use >= service.AcceptPercent*c.Limit {
+		s.found = append(s.found, finding.Finding{
+			Kind: finding.NearLimit, Subject: finding.Subject{Limit: "connections"}, Case: finding.ManyConnections,
+			Facts: finding.Facts{"use": c.Use, "limit": c.Limit}, Links: linkTo("Show the connections", "clients"),
+		})
 	}
 }
 
 func (s *survey) addNearQuotas() {
 	fullness := func(n apitypes.Namespace) float64 { return max(n.Locks.Ratio(), n.Waiters.Ratio()) }
-	near := slices.DeleteFunc(slices.Clone(s.Namespaces), func(n apitypes.Namespace) bool { return fullness(n) < nearQuota || !s.within.Contains(n.Prefix) })
+	isNear := func(n apitypes.Namespace) bool { return fullness(n) >= nearQuota && s.within.Contains(n.Prefix) }
+	near := where(s.Namespaces, isNear)
 	slices.SortStableFunc(near, func(x, y apitypes.Namespace) int { return cmp.Compare(fullness(y), fullness(x)) })
-	for _, n := range near[:min(len(near), s.most(maxConcerns))] {
-		quota, what := n.Locks, "locks"
-		if n.Waiters.Ratio() > n.Locks.Ratio() {
-			quota, what = n.Waiters, "waiters"
-		}
-		c := apitypes.Concern{Kind: "quota", Label: "near a quota", Links: []apitypes.PageLink{whoFillsIt}, Where: n.Prefix}
-		c.Lines = oneLine(explain.Quota, "the namespace %q has %d of its %d %s: once the quota is reached, new ones are rejected",
-			n.Prefix, quota.Use, quota.Limit, what)
-		if quota.Use >= quota.Limit {
-			c.Label, c.Severe = "quota reached", true
-		}
-		s.items = append(s.items, c)
+	addSome(s, near, maxConcerns, quotaFinding, finding.MoreQuotas, whoFillsIt)
+}
+
+func quotaFinding(n apitypes.Namespace) finding.Finding {
+	quota, what := n.Locks, "locks"
+	if n.Waiters.Ratio() > n.Locks.Ratio() {
+		quota, what = n.Waiters, "waiters"
 	}
-	s.addRest("quota", len(near), false, "namespaces that are near a quota", whoFillsIt)
+	f := finding.Finding{Kind: finding.NearQuota, Links: []apitypes.PageLink{whoFillsIt}}
+	f.Namespace = n.Prefix
+	f.Facts = finding.Facts{"namespace": strconv.Quote(n.Prefix), "use": quota.Use, "limit": quota.Limit, "what": what}
+	if quota.Use >= quota.Limit {
+		f.Kind = finding.QuotaReached
+	}
+	return f
 }

@@ -3,11 +3,14 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"net/url"
 	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
+	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
@@ -15,28 +18,20 @@ import (
 // maxIncidents is how many open incidents the attention names. One more item counts the rest.
 const maxIncidents = 100
 
-// addIncidents adds one item for each incident that a pager has. list has all jobs of the scope.
-func (s *survey) addIncidents(list []*jobs.Status, now time.Time) {
+// addIncidents adds one finding for each incident that a pager has. list has all jobs of the scope.
+func (s *survey) addIncidents(list []*jobs.Status) {
 	groups := inTurns(jobs.IncidentGroups(list), func(t *jobs.IncidentGroup) []*jobs.Status { return t.Jobs })
-	for i, t := range groups {
+	for _, t := range groups {
 		s.counts.Incidents++
 		s.counts.Jobs += len(t.Jobs)
-		if i >= s.most(maxIncidents) {
-			continue
-		}
-		c := s.groupConcern(t, list, now)
-		c.Severe, c.Headline = true, t.Headline(list)
-		c.Keys, c.Since = namesOf(t.Jobs, keyOf), beginningOf(t)
-		c.Incident = &apitypes.OpenIncident{ID: t.ID, Since: c.Since, Jobs: len(t.Jobs)}
-		s.items = append(s.items, c)
 	}
-
-	if len(groups) > s.most(maxIncidents) {
-		s.items = append(s.items, apitypes.Concern{
-			Kind: "job", Label: fmt.Sprintf("%d more", len(groups)-maxIncidents), Severe: true, Title: "More incidents",
-			Lines: oneLine("", "only %d of %d open incidents are shown", maxIncidents, len(groups)), Links: []apitypes.PageLink{showJobs},
-		})
+	describe := func(t *jobs.IncidentGroup) finding.Finding {
+		f := s.groupFinding(t, list)
+		f.Keys, f.Headline, f.Since, f.HarmSince = namesOf(t.Jobs, keyOf), t.Headline(list), beginningOf(t), beginningOf(t)
+		f.Incident = &apitypes.OpenIncident{ID: t.ID, Since: f.Since, Jobs: len(t.Jobs)}
+		return f
 	}
+	addSome(s, groups, maxIncidents, describe, finding.MoreIncidents, showJobs)
 }
 
 func beginningOf(t *jobs.IncidentGroup) time.Time {
@@ -44,39 +39,48 @@ func beginningOf(t *jobs.IncidentGroup) time.Time {
 	return first.Incident.Began()
 }
 
-// groupConcern returns the details of an incident, and what to do.
-func (s *survey) groupConcern(t *jobs.IncidentGroup, list []*jobs.Status, now time.Time) apitypes.Concern {
-	var c apitypes.Concern
-	isSilent := false
+// groupFinding returns the details of an incident, and what to do.
+func (s *survey) groupFinding(t *jobs.IncidentGroup, list []*jobs.Status) (f finding.Finding) {
+	var silent []*jobs.Status
 	switch t.Kind {
 	case jobs.OneJob:
-		c = s.jobConcern(t.Jobs[0], now)
-		c.SetJobState(t.Jobs[0].Incident.State)
-		return c
+		f = s.jobFinding(t.Jobs[0])
+		f.Kind, f.JobState = finding.JobIncident, t.Jobs[0].Incident.State
+		return f
 	case jobs.FailingLine:
-		c = failingLineConcern(t)
+		f = failingEntryFinding(t)
 	case jobs.LateLine:
-		c = lineConcern(t.Name)
-		c.SetJobState(jobs.Late)
-		c.Lines = oneLine(explain.Incidents, "no run was reported by %s", someOf(t.Machines))
+		f = entryFinding(t.Name, jobs.Late, "no run was reported by "+someOf(t.Machines))
 	case jobs.ClonedMachine:
-		c = machineConcern(t.Name)
-		c.SetJobState(jobs.Conflict)
-		c.Lines = oneLine(explain.State(string(jobs.Conflict)), "jobs: %s", someOf(namesOf(t.Jobs, lineOf)))
+		f = hostFinding(t, jobs.Conflict)
+		f.Case.Topic = explain.State(string(jobs.Conflict))
 	default:
-		silent := t.StillSilent(list)
-		c, isSilent = silenceConcern(t, silent, now), len(silent) > 0
+		silent = t.StillSilent(list)
+		f = s.silenceFinding(t, silent)
 	}
-	c.Lines[0].Hint = t.Hint(isSilent)
-	return c
+	f.Case.Advice = t.Hint(len(silent) > 0)
+	return f
 }
 
-// failingLineConcern names the most frequent failure, and leads to a run with it.
-func failingLineConcern(t *jobs.IncidentGroup) apitypes.Concern {
-	c := lineConcern(t.Name)
-	c.SetJobState(t.Jobs[0].Incident.State)
-	c.Lines = oneLine(explain.Incidents, "on %s", someOf(t.Machines))
+func entryFinding(entry string, state jobs.State, text string) finding.Finding {
+	return finding.Finding{
+		Kind: finding.EntryIncident, Subject: finding.Subject{Group: entry}, JobState: state,
+		Facts: finding.Facts{"text": text}, Links: linkTo("Show its hosts", "jobs?line="+url.QueryEscape(entry)),
+		Commands: []apitypes.Command{{Text: "Details:", Command: "ticketing jobs --match " + display.ShellWord(entry+"@")}},
+	}
+}
 
+func hostFinding(t *jobs.IncidentGroup, state jobs.State) finding.Finding {
+	return finding.Finding{
+		Kind: finding.HostIncident, Subject: finding.Subject{Group: t.Name}, JobState: state,
+		Facts:    finding.Facts{"text": "jobs: " + someOf(namesOf(t.Jobs, lineOf))},
+		Links:    linkTo("Show the host", "jobs?machine="+url.QueryEscape(t.Name)),
+		Commands: []apitypes.Command{{Text: "Details:", Command: "ticketing jobs " + machineFlag(t.Name)}},
+	}
+}
+
+// failingEntryFinding names the most frequent failure, and leads to a run with it.
+func failingEntryFinding(t *jobs.IncidentGroup) finding.Finding {
 	byFailure, typical := map[string][]*jobs.Status{}, ""
 	for _, j := range t.Jobs {
 		if j.Incident.State != jobs.Failing || j.LastFailure.Token == 0 {
@@ -89,44 +93,41 @@ func failingLineConcern(t *jobs.IncidentGroup) apitypes.Concern {
 		}
 	}
 	if typical == "" {
-		return c
+		return entryFinding(t.Name, t.Jobs[0].Incident.State, "on "+someOf(t.Machines))
 	}
 
 	alike := byFailure[typical]
-	c.SetJobState(jobs.Failing)
-	c.Lines[0].Message = fmt.Sprintf("%s (on %s)", typical, someOf(namesOf(alike, machineOf)))
+	text := fmt.Sprintf("%s (on %s)", typical, someOf(namesOf(alike, machineOf)))
 	if len(alike) < len(t.Jobs) {
-		c.Lines[0].Message += fmt.Sprintf("; a different problem on %d more", len(t.Jobs)-len(alike))
+		text += fmt.Sprintf("; a different problem on %d more", len(t.Jobs)-len(alike))
 	}
-	example := keyPage("run", alike[0].Key) + "&token=" + decimal(alike[0].LastFailure.Token)
-	c.Links = append(c.Links, apitypes.PageLink{Text: "Show a run", Page: example})
-	c.Run = problems.Run{Key: alike[0].Key, Token: alike[0].LastFailure.Token}
-	return c
+	f := entryFinding(t.Name, jobs.Failing, text)
+	f.Run = problems.Run{Key: alike[0].Key, Token: alike[0].LastFailure.Token}
+	f.Links = append(f.Links, linkTo("Show a run", runPage(f.Run.Key, decimal(f.Run.Token)))...)
+	return f
 }
 
-// silenceConcern describes the late jobs of one or many machines. silent has a job of each machine that is still silent.
-func silenceConcern(t *jobs.IncidentGroup, silent []*jobs.Status, now time.Time) apitypes.Concern {
-	c := apitypes.Concern{Kind: "machines", Links: []apitypes.PageLink{{Text: "Show the late jobs", Page: "jobs?state=late"}}}
-	c.Commands = []apitypes.Command{{Text: "Details:", Command: "ticketing jobs --state late"}}
-	flag, names := "--machine NAME", "machines: "+someOf(t.Machines)
+// silenceFinding describes the late jobs of one or many machines. silent has a job of each that is still silent.
+func (s *survey) silenceFinding(t *jobs.IncidentGroup, silent []*jobs.Status) finding.Finding {
+	flag, f := "--machine NAME", finding.Finding{
+		Kind: finding.HostsIncident, JobState: jobs.Late, Facts: finding.Facts{"text": "machines: " + someOf(t.Machines)},
+		Links:    linkTo("Show the late jobs", "jobs?state=late"),
+		Commands: []apitypes.Command{{Text: "Details:", Command: "ticketing jobs --state late"}},
+	}
 	switch {
 	case t.Kind == jobs.SilentMachine:
-		c = machineConcern(t.Name)
-		flag, names = machineFlag(t.Name), "jobs: "+someOf(namesOf(t.Jobs, lineOf))
+		flag, f = machineFlag(t.Name), hostFinding(t, jobs.Late)
 	case len(silent) > 0:
-		names = "machines: " + someOf(namesOf(silent, machineOf))
+		f.Facts["text"] = "machines: " + someOf(namesOf(silent, machineOf))
 	}
 	if len(silent) == 0 {
-		c.SetJobState(jobs.Late)
-		c.Lines = oneLine(explain.Incidents, "%s", names)
-		return c
+		return f
 	}
 
 	last := slices.MaxFunc(silent, func(x, y *jobs.Status) int { return cmp.Compare(x.Incident.Heard, y.Incident.Heard) })
-	silence := age(now.Sub(jobs.Time(last.Incident.Heard)))
-	c.Label, c.Lines = "silent", oneLine(explain.Incidents, "last heard from %s ago; %s", silence, names)
-	c.Commands = append(c.Commands,
+	f.Case, f.Facts["age"] = finding.SilentHosts, finding.Age(s.Now.Sub(jobs.Time(last.Incident.Heard)))
+	f.Commands = append(f.Commands,
 		apitypes.Command{Text: "During maintenance:", Command: "ticketing jobs pause " + flag + " --for 2h --reason maintenance"},
 		apitypes.Command{Text: "If the host is gone for good:", Command: "ticketing jobs forget " + flag})
-	return c
+	return f
 }

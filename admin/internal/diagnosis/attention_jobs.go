@@ -3,12 +3,12 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -20,8 +20,8 @@ const itemsPerTurn = 3
 
 // addJobs adds the open incidents, and then the bad jobs without one. Otherwise "nothing is wrong" would stand beside "1 failing".
 func (s *survey) addJobs() {
-	now := s.Now
 	var list, others []*jobs.Status
+	var paused finding.List
 	for _, j := range s.Jobs {
 		if !s.within.Contains(j.Key) {
 			continue
@@ -31,17 +31,21 @@ func (s *survey) addJobs() {
 		if j.Incident == nil && j.State.Bad() && !hangsInDeadlock {
 			others = append(others, j)
 		}
+		if j.State == jobs.Paused {
+			paused = append(paused, finding.Finding{
+				Kind: finding.PausedJob, Subject: finding.Subject{Keys: []string{j.Key}},
+				Since: jobs.Time(j.Pause.Since), HarmSince: jobs.Time(j.LastSuccess.Start),
+			})
+		}
 	}
 
 	s.counts = &apitypes.CauseCounts{}
-	s.addIncidents(list, now)
+	s.addIncidents(list)
 	slices.SortFunc(others, compareUrgency)
 	others = inTurns(others, func(j *jobs.Status) []*jobs.Status { return []*jobs.Status{j} })
 	s.counts.Others = len(others)
-	for _, j := range others[:min(len(others), s.most(maxConcerns))] {
-		s.items = append(s.items, s.jobConcern(j, now))
-	}
-	s.addRest("job", len(others), false, "jobs with a problem but no incident", showJobs)
+	addSome(s, others, maxConcerns, s.jobFinding, finding.MoreBadJobs, showJobs)
+	s.found = append(s.found, paused...)
 }
 
 // compareUrgency puts the jobs that raise an alert first, and orders them like the list of jobs.
@@ -81,54 +85,48 @@ func inTurns[T any](causes []T, jobsOf func(T) []*jobs.Status) []T {
 	return ordered
 }
 
-// jobConcern describes one job that is in a bad state, or has an open incident.
-func (s *survey) jobConcern(status *jobs.Status, now time.Time) apitypes.Concern {
-	record := status.Job
+// jobFinding describes one job that is in a bad state, or has an open incident.
+func (s *survey) jobFinding(status *jobs.Status) finding.Finding {
+	record, now := status.Job, s.Now
 	j := jobs.Explained(record, now, s.Causes)
-	c := apitypes.Concern{Kind: "job", Key: j.Key, Who: j.Label, Since: jobs.Time(record.LastSuccess.Start)}
-	c.SetJobState(j.State)
+	f := finding.Finding{Kind: finding.BadJob, HarmSince: jobs.Time(record.LastSuccess.Start), JobState: j.State}
+	f.Keys, f.Client, f.Facts = []string{j.Key}, j.Label, finding.Facts{"text": cmp.Or(j.Detail, j.Text)}
+	if j.State == jobs.Conflict {
+		f.Facts["text"] = finding.Name(cmp.Or(j.Detail, j.Text))
+	}
 	if j.Label != "" {
-		c.Headline = fmt.Sprintf("job %s is %s", jobs.Title(record), c.Label)
+		f.Headline = fmt.Sprintf("job %s is %s", jobs.Title(record), j.State.Words())
 	}
-	c.Commands = []apitypes.Command{{Text: "Details:", Command: jobs.WithKey("ticketing jobs KEY", j.Key)}}
-	text := cmp.Or(j.Detail, j.Text)
-	topic := explain.State(string(j.State))
-	runLink := func(token string) []apitypes.PageLink {
-		return []apitypes.PageLink{{Text: "Show the run", Page: keyPage("run", j.Key) + "&token=" + token}}
-	}
+	f.Commands = []apitypes.Command{{Text: "Details:", Command: jobs.WithKey("ticketing jobs KEY", j.Key)}}
+	f.Pause = &apitypes.PauseTarget{Key: j.Key, Watched: j.Watched}
 	switch {
 	case j.State != jobs.Impossible && jobs.IsSlow(record, now): // the run also explains the ticks that it has blocked
 		run := jobs.RunOf(jobs.OldestRun(record), now)
-		c.SetJobState(jobs.Slow)
-		topic = explain.State(string(jobs.Slow))
-		c.Lines = slices.Concat(oneLine(topic, "on %s: %s", run.Host, text), s.waitersOf(j.Key))
-		c.Links = runLink(run.Token)
-		addSource(&c, s.Key(j.Key), jobs.OldestRun(record).Token)
+		f.JobState, f.Case, f.Facts["host"], f.Pause = jobs.Slow, finding.SlowRun, run.Host, nil
+		f.Effects, f.Links = s.waitersOf(j.Key), linkTo("Show the run", runPage(j.Key, run.Token))
+		addSource(&f, s.Key(j.Key), jobs.OldestRun(record).Token)
 		if run.Stopped != nil {
-			c.Lines[0].Hint = j.Steps[0].Text
+			f.Case, f.Facts["advice"] = f.Case.Or(finding.WithOwnAdvice), j.Steps[0].Text
 			break
 		}
-		c.Stop = s.stopTargetOfRun(record)
+		f.Stop = s.stopTargetOfRun(record)
 	case j.State == jobs.Failing && j.LastFailure != nil && j.LastFailure.Token != "":
-		c.Lines = oneLine(topic, "%s (on %s, %s ago)", text, j.LastFailure.Host, age(now.Sub(j.LastFailure.End)))
-		c.Links, c.Run = runLink(j.LastFailure.Token), problems.Run{Key: j.Key, Token: record.LastFailure.Token}
-		c.Pause = &apitypes.PauseTarget{Key: j.Key, Watched: j.Watched}
+		f.Case, f.Facts["host"], f.Facts["age"] = finding.FailedRun, j.LastFailure.Host, finding.Age(now.Sub(j.LastFailure.End))
+		f.Links = linkTo("Show the run", runPage(j.Key, j.LastFailure.Token))
+		f.Run = problems.Run{Key: j.Key, Token: record.LastFailure.Token}
 	case !j.State.Bad():
-		c.Lines = oneLine(explain.Incidents, "its state is now %q, but the incident is still open", j.State.Words())
-		c.Lines[0].Hint = "The incident ends when a run succeeds or, for a service, when it has stayed up for a while."
-		c.Links = []apitypes.PageLink{{Text: "Show the job", Page: keyPage("job", j.Key)}}
-		c.Pause = &apitypes.PauseTarget{Key: j.Key, Watched: j.Watched}
+		f.Case, f.Facts["now"], f.Links = finding.Recovering, j.State.Words(), linkTo("Show the job", keyPage("job", j.Key))
 	default:
-		c.Lines = oneLine(topic, "%s", text)
-		c.Links = []apitypes.PageLink{{Text: "Show what to do", Page: keyPage("job", j.Key)}}
-		c.Pause = &apitypes.PauseTarget{Key: j.Key, Watched: j.Watched}
+		f.Links = linkTo("Show what to do", keyPage("job", j.Key))
 	}
-	outage := s.outageBehind(status, now)
-	if outage != nil {
-		c.Links = append(c.Links, apitypes.PageLink{Text: "Show the outage", Page: "history?id=" + outage.ID})
+	f.Case.Topic = cmp.Or(f.Case.Topic, explain.State(string(f.JobState)))
+	if outage := s.outageBehind(status, now); outage != nil {
+		f.Links = append(f.Links, apitypes.PageLink{Text: "Show the outage", Page: "history?id=" + outage.ID})
 	}
-	return c
+	return f
 }
+
+func runPage(key, token string) string { return keyPage("run", key) + "&token=" + token }
 
 // outageBehind returns the outage that the newest problem of a job comes from, or nil.
 func (s *survey) outageBehind(j *jobs.Status, now time.Time) *jobs.Outage {
@@ -144,22 +142,6 @@ func (s *survey) outageBehind(j *jobs.Status, now time.Time) *jobs.Outage {
 		}
 	}
 	return nil
-}
-
-// lineConcern returns an item that leads to a line.
-func lineConcern(line string) apitypes.Concern {
-	return apitypes.Concern{
-		Kind: "line", Where: line, Links: []apitypes.PageLink{{Text: "Show its hosts", Page: "jobs?line=" + url.QueryEscape(line)}},
-		Commands: []apitypes.Command{{Text: "Details:", Command: "ticketing jobs --match " + display.ShellWord(line+"@")}},
-	}
-}
-
-// machineConcern returns an item that leads to a machine.
-func machineConcern(machine string) apitypes.Concern {
-	return apitypes.Concern{
-		Kind: "machine", Where: machine, Links: []apitypes.PageLink{{Text: "Show the host", Page: "jobs?machine=" + url.QueryEscape(machine)}},
-		Commands: []apitypes.Command{{Text: "Details:", Command: "ticketing jobs " + machineFlag(machine)}},
-	}
 }
 
 func machineFlag(machine string) string { return "--machine " + display.ShellWord(machine) }

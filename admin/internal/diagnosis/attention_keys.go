@@ -2,84 +2,72 @@ package diagnosis
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
-	"github.com/ticketing-io/ticketing/admin/manual/explain"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/base/duration"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
-// longQueueWait is how long a waiter that is not a standby waits before its queue needs attention.
-var longQueueWait = problems.LongWait.Duration()
-
-// age formats a time that grows while people read it.
-func age(d time.Duration) string {
-	if d < time.Minute {
-		return duration.Flag(max(time.Second, d.Truncate(time.Second)))
-	}
-	return duration.Measured(d)
-}
-
-// waitersOf returns the line about the waiters of a key whose holder hangs. They get no item of their own.
-func (s *survey) waitersOf(key string) []apitypes.Notice {
+// waitersOf returns the effect on the waiters of a key whose holder hangs. They get no finding of their own.
+func (s *survey) waitersOf(key string) finding.List {
 	s.explained[key] = true
 	switch n := s.Key(key).Waiters; n {
 	case 0:
 		return nil
 	case 1:
-		return oneLine("", "1 more run is waiting for its lock")
+		return finding.List{{Kind: finding.QueuedRuns, Facts: finding.Facts{"runs": "1 more run is"}}}
 	default:
-		return oneLine("", "%d more runs are waiting for its lock", n)
+		return finding.List{{Kind: finding.QueuedRuns, Facts: finding.Facts{"runs": fmt.Sprint(n, " more runs are")}}}
 	}
 }
+
+// isOpen reports whether a key is in the scope, and no finding explains it yet.
+func (s *survey) isOpen(key string) bool { return !s.explained[key] && s.within.Contains(key) }
 
 func (s *survey) addQueues() {
-	total := 0
-	for _, w := range s.Waits {
-		if w.Waited < longQueueWait || s.explained[w.Key] || !s.within.Contains(w.Key) {
-			continue
-		}
-		total++
-		if total <= s.most(maxConcerns) {
-			s.items = append(s.items, s.queueConcern(&w))
-		}
-	}
-	link := apitypes.PageLink{Text: "Show all queues", Page: "keys?contended=1&sort=waiters&order=desc"}
-	s.addRest("queue", total, false, "keys with a long wait", link)
+	long := where(s.Waits.Keys, func(k *service.Awaited) bool { return s.isOpen(k.Key.Key) && !k.Reserved })
+	addSome(s, long, maxConcerns, s.queueFinding, finding.MoreLongWaits, showQueues)
 }
 
-// queueConcern describes a queue by its longest wait, with the cause that the ledger has decided for it.
-func (s *survey) queueConcern(w *service.LongWait) apitypes.Concern {
-	k := s.Key(w.Key)
-	text := fmt.Sprintf("%s has waited %s", nameOf(w.Holder), age(w.Waited))
+// queueFinding describes a queue by its longest wait, with the cause that the ledger has decided for it.
+func (s *survey) queueFinding(awaited *service.Awaited) finding.Finding {
+	k, w := awaited.Key, awaited.First
+	f := finding.Finding{Kind: finding.LongWait, Links: linkTo("Show the queue", keyPage("key", k.Key))}
+	f.Keys, f.Client, f.Programs = []string{k.Key}, grouping.Client(w.Holder), []string{grouping.ProgramOf(w.Holder)}
+	f.Facts = finding.Facts{
+		"waiter": finding.Name(nameOf(w.Holder)), "waited": finding.Age(w.Waited), "waiters": max(1, k.Waiters), "why": "",
+	}
 	if w.Cause.Kind != "" {
-		text += " because " + w.Cause.String()
+		f.Facts["why"] = " because " + w.Cause.String()
 	}
-	c := apitypes.Concern{Kind: "queue", Label: "1 waiting", Key: w.Key, Lines: oneLine(explain.Queue, "%s", text)}
-	if k.Waiters > 1 {
-		c.Label = fmt.Sprintf("%d waiting", k.Waiters)
+	if w.Cause.Kind == service.CauseHolder && k.Held && k.Token == w.Cause.Token {
+		s.blame(&f, k)
 	}
-	c.Links = []apitypes.PageLink{{Text: "Show the queue", Page: keyPage("key", w.Key)}}
-	c.Who = grouping.Client(w.Holder)
-	c.Programs = []string{grouping.ProgramOf(w.Holder)}
-	addSource(&c, k, w.Cause.Token)
+	if w.Unlimited() && k.Held && !s.IsJob(k.Key) {
+		f.Effects = append(f.Effects, finding.Finding{Kind: finding.MayBeStandby})
+	}
+	return f
+}
 
-	culpritStillHolds := w.Cause.Kind == service.CauseHolder && k.Held && k.Token == w.Cause.Token
-	if culpritStillHolds && k.Stoppable && k.Stop == nil {
-		c.Stop = s.stopTargetOf(k.Key, k.Token, k.Holder)
+// blame names the grant that is in the way and the one that its holder waits for, and offers to stop its holder.
+func (s *survey) blame(f *finding.Finding, k service.Key) {
+	f.Token, f.Holder = k.Token, grouping.Client(k.Holder)
+	addSource(f, k, k.Token)
+	if end, isFound := s.Waits.EndOfChain(k); isFound && s.within.Contains(end.Key) {
+		f.Effects = append(f.Effects, finding.Finding{Kind: finding.HolderWaits, Facts: holdFacts(end)})
 	}
-	return c
+	if k.Stoppable && k.Stop == nil {
+		f.Stop = s.stopTargetOf(k.Key, k.Token, k.Holder)
+	}
 }
 
 // addSource adds the source of a grant, if that is known and the grant still holds the key.
-func addSource(c *apitypes.Concern, k service.Key, token uint64) {
+func addSource(f *finding.Finding, k service.Key, token uint64) {
 	if k.Token == token && k.Source != "" {
-		c.Sources = append(c.Sources, apitypes.HoldSource{Key: k.Key, Client: nameOf(k.Holder), Source: k.Source})
+		f.Sources = append(f.Sources, apitypes.HoldSource{Key: k.Key, Client: nameOf(k.Holder), Source: k.Source})
 	}
 }
 

@@ -1,3 +1,3 @@
-// Package diagnosis decides what is wrong with a server now, and says it in words. HealthOf and AttentionOf are each a
-// function of one value, which admin/api collects. They read no clock and change nothing.
+// Package diagnosis finds what is wrong with a server now. Its findings are a function of a Server or a Present, which
+// admin/api collects. It reads no clock and changes nothing. Package finding has the words and the effects.
 package diagnosis

@@ -1,39 +1,66 @@
 package diagnosis
 
-import "github.com/ticketing-io/ticketing/admin/apitypes"
+import (
+	"github.com/ticketing-io/ticketing/admin/finding"
+)
 
-// hiddenKey replaces a key or prefix in Notice.WithoutKeys.
-const hiddenKey = "(removed)"
-
-// HealthOf returns the health that notifications report.
-func HealthOf(s *Server) apitypes.Health {
-	h := s.healthOfNodes()
-	s.addLostRecords(&h)
-	s.addDisplaced(&h)
-	s.addUndone(&h)
-	s.addStrangers(&h)
-	s.addCuts(&h)
-	s.addLimits(&h)
-	s.addRefusals(&h)
-	s.addDifferentRules(&h)
-	s.addCertificates(&h)
-	s.addBundleProblems(&h)
-	s.addDisagreement(&h)
-	s.addDeadlocks(&h)
-	s.addFailedReloads(&h)
-	s.addBackupWarnings(&h)
-	h.Warnings = append(h.Warnings, lowSpaceWarnings(s.knownFacts())...)
-	h.Warnings = append(h.Warnings, behindWarnings(s.knownFacts())...)
-	return h
+// examination collects the findings about a server.
+type examination struct {
+	*Server
+	found finding.List
 }
 
-// ShownHealthOf returns the health for people. It adds the notices that must not cause a notification.
-func ShownHealthOf(s *Server) apitypes.Health {
-	h := HealthOf(s)
-	s.addFailedWebhook(&h)
-	s.addFailedExport(&h)
-	s.addApplianceWarnings(&h)
-	s.addLostGrants(&h)
-	s.addTokensAhead(&h)
-	return h
+// Findings returns what the health consists of.
+func (s *Server) Findings() finding.List {
+	x := examination{Server: s}
+	if s.State.Superseded { // its view of the members is outdated, and would blame them
+		x.add(finding.Superseded, "", finding.Facts{"why": finding.Reason(s.State.Reason)})
+	} else {
+		x.addDisplaced() // first, because the advice for other problems can be a restart
+		x.addNodes()
+		x.addLostRecords()
+	}
+	x.addUndone()
+	x.addStrangers()
+	x.addCuts()
+	x.addLimits()
+	x.addRefusals()
+	x.addDifferentRules()
+	x.addCertificates()
+	x.addBundleProblems()
+	x.addDisagreement()
+	for _, cycle := range s.Deadlocks { // commands expect them after all other problems
+		x.found = append(x.found, DeadlockOf(cycle))
+	}
+	x.addFailedReloads()
+	x.addBackups()
+	x.addLowSpace()
+	x.addBehind()
+	x.addFailedDeliveries()
+	x.addAppliances()
+	x.addLostGrants()
+	x.addTokensAhead()
+	return x.found
+}
+
+// add adds a finding, which is valid until the next one. node is "" unless each node has its own incident.
+func (x *examination) add(kind *finding.Kind, node string, facts finding.Facts) *finding.Finding {
+	x.found = append(x.found, finding.Finding{Kind: kind, Subject: finding.Subject{Node: node}, Facts: facts})
+	return &x.found[len(x.found)-1]
+}
+
+// who names a node. A single server has no ID.
+func who(id string) string {
+	if id == "" {
+		return "the server"
+	}
+	return "node " + id
+}
+
+// ownID returns "" on a single server.
+func (s *Server) ownID() string {
+	if !s.State.Clustered {
+		return ""
+	}
+	return s.State.ID
 }

@@ -6,9 +6,20 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/config/revision"
+	"github.com/ticketing-io/ticketing/core/replica"
 )
+
+// warningsOf returns the warnings about some members.
+func warningsOf(nodes ...nodeFacts) []apitypes.Notice {
+	s := Server{Ready: true, Members: make([]replica.MemberState, len(nodes))}
+	for i, n := range nodes {
+		s.Members[i].ID, s.Members[i].Facts = n.id, n.Facts
+	}
+	return s.Findings().Health().Warnings
+}
 
 func TestNodesThatAreBehind(t *testing.T) {
 	first, second := &revision.Revision{Number: 1, ID: "one"}, &revision.Revision{Number: 2, ID: "two"}
@@ -30,7 +41,7 @@ func TestNodesThatAreBehind(t *testing.T) {
 			nodes = append(nodes, nodeFacts{string(rune('a' + i)), &facts.Facts{Revision: r}})
 		}
 		var got []string
-		for _, w := range behindWarnings(nodes) {
+		for _, w := range warningsOf(nodes...) {
 			got = append(got, w.Message)
 		}
 		if !slices.Equal(got, test.want) {
@@ -41,10 +52,10 @@ func TestNodesThatAreBehind(t *testing.T) {
 
 // Pods refuse "ticketing apply".
 func TestAPodThatIsBehindNeedsKubectl(t *testing.T) {
-	warnings := behindWarnings([]nodeFacts{
+	warnings := warningsOf([]nodeFacts{
 		{"a", &facts.Facts{Revision: &revision.Revision{Number: 1, ID: "one"}}},
 		{"b", &facts.Facts{Revision: &revision.Revision{Number: 2, ID: "two"}, InPod: true}},
-	})
+	}...)
 	if len(warnings) != 1 || !strings.Contains(warnings[0].Hint, "kubectl apply -k and restart.sh") {
 		t.Errorf("got %+v", warnings)
 	}

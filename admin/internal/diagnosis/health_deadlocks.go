@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/apitypes"
-	"github.com/ticketing-io/ticketing/admin/manual/explain"
+	"github.com/ticketing-io/ticketing/admin/finding"
+	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/display"
@@ -17,39 +17,30 @@ import (
 // deadlockSteps is how many steps of a cycle its sentence names.
 const deadlockSteps = 8
 
-// addDeadlocks adds the clients' deadlocks to the health. It must follow all problems of the server.
-func (s *Server) addDeadlocks(h *apitypes.Health) {
-	for _, cycle := range s.Deadlocks {
-		d := DeadlockOf(cycle)
-		h.Deadlocks = append(h.Deadlocks, d)
-		h.AddProblem(apitypes.StateDegraded, d.Notice)
-	}
-}
-
-// DeadlockOf describes a cycle. The text stays the same while the cycle lasts.
-func DeadlockOf(cycle service.Deadlock) apitypes.Deadlock {
+// DeadlockOf describes a cycle. Its message stays the same while the cycle lasts.
+func DeadlockOf(cycle service.Deadlock) finding.Finding {
 	hidden := slices.Clone(cycle)
 	for i := range hidden {
-		hidden[i].Holds, hidden[i].WaitsFor = hiddenKey, hiddenKey
+		hidden[i].Holds, hidden[i].WaitsFor = finding.Hidden, finding.Hidden
 	}
-	d := describeCycle(cycle)
-	d.Name, d.Topic = noticeName(causeDeadlock, d.Token), explain.Deadlock
-	d.WithoutKeys = new(describeCycle(hidden).Notice)
-	return d
+	grant := func(at int) any {
+		return finding.Private{Fact: grantArguments(cycle[at]), Public: grantArguments(hidden[at])}
+	}
+	f := finding.Finding{Kind: finding.Deadlock, Facts: finding.Facts{
+		"cycle":  finding.Private{Fact: finding.Name(cycleText(cycle)), Public: cycleText(hidden)},
+		"holder": nameOf(cycle[0].Holder), "grant": grant(0),
+	}}
+	f.Token = cycle[0].Token
+	for _, step := range cycle[:min(len(cycle), deadlockSteps)] {
+		f.Keys, f.Programs = append(f.Keys, step.Holds), append(f.Programs, grouping.ProgramOf(step.Holder))
+	}
+	if at := slices.IndexFunc(cycle, isStoppable); at >= 0 {
+		f.Case, f.Facts["stoppable"], f.Facts["stop"] = finding.Stoppable, nameOf(cycle[at].Holder), grant(at)
+	}
+	return f
 }
 
-func describeCycle(cycle service.Deadlock) apitypes.Deadlock {
-	d := apitypes.Deadlock{Key: cycle[0].Holds, Token: decimal(cycle[0].Token), Client: nameOf(cycle[0].Holder)}
-	d.Message = "deadlock: " + cycleText(cycle)
-	release := d.Client + ", then release its lock: ticketing locks release " + grantArguments(cycle[0])
-	d.Hint = "To end it, stop " + release
-	step, found := stoppableStep(cycle)
-	if found {
-		stop := "ticketing locks stop " + grantArguments(step)
-		d.Hint = "To end it, ask " + nameOf(step.Holder) + " to stop (" + stop + "). If that fails, end the process of " + release
-	}
-	return d
-}
+func isStoppable(s service.Step) bool { return s.Stoppable }
 
 // cycleText says who holds and waits for what.
 //
@@ -63,15 +54,6 @@ func cycleText(cycle service.Deadlock) string {
 		steps = append(steps, fmt.Sprintf("the cycle continues with %d more", more))
 	}
 	return strings.Join(steps, ", while ")
-}
-
-// stoppableStep returns the first step whose holder acts on a stop.
-func stoppableStep(cycle service.Deadlock) (step service.Step, found bool) {
-	at := slices.IndexFunc(cycle, func(s service.Step) bool { return s.Stoppable })
-	if at < 0 {
-		return step, false
-	}
-	return cycle[at], true
 }
 
 func nameOf(h lock.Holder) string { return cmp.Or(h.Name, h.Addr) }

@@ -14,7 +14,7 @@ func TestEachNodeWithLowDiskSpaceHasItsOwnWarning(t *testing.T) {
 		{"older", &facts.Facts{}},
 	}
 	var got []string
-	for _, n := range lowSpaceWarnings(nodes) {
+	for _, n := range warningsOf(nodes...) {
 		got = append(got, n.Name+": "+n.Message)
 	}
 	want := []string{

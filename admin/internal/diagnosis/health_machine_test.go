@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
@@ -13,7 +14,8 @@ func TestACollectorAFallbackAndAClockAreShownButNotNotified(t *testing.T) {
 	s.State.ID, s.State.Facts = "a", &facts.Facts{ClockUnsynchronized: true}
 	s.Members[0].ID, s.Members[0].Facts = "b", &facts.Facts{FailedBuild: "2"}
 
-	shown, notified := ShownHealthOf(s), HealthOf(s)
+	shown := s.Findings().Health()
+	notified := s.Findings().Where(func(f *finding.Finding) bool { return f.Kind.Notifies }).Health()
 	var names []string
 	for _, w := range shown.Warnings {
 		names = append(names, w.Name)

@@ -19,7 +19,9 @@ func TestWarningSaysWhichSideToStop(t *testing.T) {
 		{later, lock.Identity{}, "the data of another cluster", "before you remove it"},
 		{lock.Identity{}, later, "belongs to another cluster", "which of the two"},
 	} {
-		got := strangerWarnings(c.own, []replica.Stranger{{ID: "c", Identity: c.stranger}})[0]
+		s := Server{Ready: true, Strangers: []replica.Stranger{{ID: "c", Identity: c.stranger}}}
+		s.State.Identity = c.own
+		got := s.Findings()[0].Notice()
 		if !strings.HasPrefix(got.Message, "node c ") || !strings.Contains(got.Message, c.message) || !strings.Contains(got.Hint, c.hint) {
 			t.Errorf("%+v: got %+v", c, got)
 		}

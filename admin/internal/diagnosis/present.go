@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/stuck"
@@ -12,14 +13,14 @@ import (
 // Present is the current state of the server, its locks and its jobs.
 type Present struct {
 	Now       time.Time
-	Health    apitypes.Health
+	OfServer  finding.List // the result of Server.Findings
 	Clustered bool
 	// KnowsLocks is false on a node that doesn't serve. The fields below are then ignored.
 	KnowsLocks bool
 
 	Deadlocks   []service.Deadlock
 	Jobs        []*jobs.Status
-	Waits       []service.LongWait // the first waiter of each key that is no standby, the longest wait first
+	Waits       service.WaitGraph // those that have lasted problems.LongWait
 	Stuck       []stuck.Lock
 	Limits      []apitypes.Limit
 	Connections apitypes.Quota

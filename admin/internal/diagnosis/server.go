@@ -38,7 +38,7 @@ type Server struct {
 	NewestBackup *backups.Backup // only if the server HasLostRecords; nil if none was found
 	IsAppliance  bool
 
-	// Only ShownHealthOf reads these.
+	// No alert depends on these.
 	WebhookError  error
 	ExportFailure string                // why the last traces didn't reach the collector
 	LostGrants    []*replica.LostGrants // the members' recent reports

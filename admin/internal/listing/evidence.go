@@ -87,7 +87,7 @@ func (e *Evidence) Judge(at, now units.Millis) *problems.Verdict {
 
 	found, omitted := problems.Judge(in)
 	for _, f := range v.found {
-		mayLackCause := f.Finding.Kind == "outage" && len(e.past.Nodes) > 1 && now-f.To < copyDelay
+		mayLackCause := f.Fact.Kind == problems.KindOutage && len(e.past.Nodes) > 1 && now-f.To < copyDelay
 		if f.To >= recent.From && !mayLackCause {
 			found = append(found, f.Stored())
 		}

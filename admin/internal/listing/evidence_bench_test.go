@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
@@ -17,13 +17,14 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
+	"github.com/ticketing-io/ticketing/telemetry/stuck"
 )
 
 func sourcesOf(h *history.Store) *Sources {
 	return &Sources{
 		Store:   problems.NewStore(problems.MaxEpisodes),
 		History: h, Wildcards: requests.New().Wildcards, Holdings: func(string) []history.Holding { return nil },
-		WasStuck:  func(uint64) bool { return false },
+		Stuck:     stuck.New(nil).Report,
 		HasOutput: func(string, uint64) bool { return false },
 		Past: func(from, to units.Millis) *Past {
 			p := &Past{From: from, To: to, Now: to}
@@ -132,7 +133,7 @@ func BenchmarkListing(b *testing.B) {
 	for b.Loop() {
 		change()
 		month := units.Span{From: now - problems.Kept, To: now}
-		rows := j.Listing(month, scope.Scope{}, now).Problems(new(apitypes.Attention))
+		rows := j.Listing(month, scope.Scope{}, now).Problems(nil)
 		b.ReportMetric(float64(len(rows)), "rows")
 	}
 }
@@ -141,8 +142,7 @@ func BenchmarkListing(b *testing.B) {
 func BenchmarkPoll(b *testing.B) {
 	now := units.UnixMillis(time.Now())
 	j, _ := fullStore(now)
-	warning := apitypes.Concern{Kind: "server", Label: "warning", Lines: []apitypes.Notice{{Message: "a warning"}}}
-	attention := &apitypes.Attention{Items: slices.Repeat([]apitypes.Concern{warning}, 20)}
+	attention := slices.Repeat(finding.List{{Kind: finding.Undone}}, 20)
 	for _, length := range []time.Duration{time.Hour, 30 * 24 * time.Hour} {
 		during := units.Span{From: now - units.MillisOf(length), To: now}
 		rows := j.Listing(during, scope.Scope{}, now).Problems(attention)

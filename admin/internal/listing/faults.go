@@ -21,9 +21,9 @@ func (v *review) faults() (list []problems.Fault) {
 		times[problems.Outage] = append(times[problems.Outage], units.Span{From: o.From.Millis(), To: o.To.Millis()})
 	}
 	for _, e := range v.found {
-		f := e.Finding
+		f := e.Fact
 		for _, c := range e.Counts {
-			if f.Kind != "stall" || v.wasLeader(f.Where, c.Span) {
+			if f.Kind != problems.KindStall || v.wasLeader(f.Where, c.Span) {
 				times[f.Fault()] = append(times[f.Fault()], c.Span)
 			}
 		}
@@ -73,7 +73,7 @@ func (l *Listing) problems() []*problems.Problem {
 	for _, fault := range faults {
 		fault.Parts = append(fault.Parts, problems.PartsOf(taken[fault])...)
 		isAfter := func(loss *problems.Episode) bool { return precedes(fault, loss) }
-		fault.HasNoLosses = fault.Main().Finding.Kind == "outage" && !slices.ContainsFunc(losses, isAfter)
+		fault.HasNoLosses = fault.Main().Fact.Kind == problems.KindOutage && !slices.ContainsFunc(losses, isAfter)
 	}
 	return list
 }
@@ -81,9 +81,9 @@ func (l *Listing) problems() []*problems.Problem {
 // faults gives one incident one problem. An interruption includes the nodes that stood still or were down only at that
 // time, and the slow commits and abandoned handshakes of its recovery. A node that was down includes its own stalls.
 func (l *Listing) faults() []*problems.Problem {
-	list := problems.Group(l.findings)
-	for _, kind := range []string{"outage", "node"} {
-		for _, whole := range filtered(list, func(p *problems.Problem) bool { return p.Main().Finding.Kind == kind }) {
+	list := problems.Group(l.facts)
+	for _, kind := range []string{problems.KindOutage, problems.KindNode} {
+		for _, whole := range filtered(list, func(p *problems.Problem) bool { return p.Main().Fact.Kind == kind }) {
 			list = slices.DeleteFunc(list, func(p *problems.Problem) bool {
 				isPart := !p.IsCurrent(l.Now) && !whole.IsHarmless() && isPartOf(p.Parts[0], whole.Parts[0])
 				if isPart {
@@ -97,15 +97,15 @@ func (l *Listing) faults() []*problems.Problem {
 }
 
 func isPartOf(part, whole problems.Part) bool {
-	f, of := part[0].Finding, whole[0].Finding
-	comesWithOutages := f.Kind == "node" || f.Kind == "stall" || f.Kind == "commits" || f.Place == problems.FailedHandshake
-	isOwnStall := f.Kind == "stall" && f.Where == of.Where
+	f, of := part[0].Fact, whole[0].Fact
+	comesWithOutages := f.Kind == problems.KindNode || f.Kind == problems.KindStall || f.Kind == problems.KindCommits || f.Place == problems.FailedHandshake
+	isOwnStall := f.Kind == problems.KindStall && f.Where == of.Where
 	isAtOtherTime := func(c problems.Count) bool {
 		return !slices.ContainsFunc(whole.Counts(), func(w problems.Count) bool {
 			return c.From >= w.From-sameTime && c.To <= w.To+sameTime
 		})
 	}
-	return (of.Kind == "outage" && comesWithOutages || isOwnStall) && !slices.ContainsFunc(part.Counts(), isAtOtherTime)
+	return (of.Kind == problems.KindOutage && comesWithOutages || isOwnStall) && !slices.ContainsFunc(part.Counts(), isAtOtherTime)
 }
 
 // withoutFaults returns what remains of a judged problem beside the faults, or nil. Safety findings and jobs keep
@@ -125,17 +125,17 @@ func faultBehind(e *problems.Episode, faults []*problems.Problem) (found *proble
 	}
 	sharesKey := func(other *problems.Episode) bool { return slices.ContainsFunc(e.Keys, other.HasKey) }
 	for _, fault := range faults {
-		f := fault.Main().Finding
+		f := fault.Main().Fact
 		isOfKind := f.Fault() == e.Cause.Kind || e.Cause.Kind == problems.SlowCommits && fault.Has(slowsCommits)
 		isOnItsKeys := !isOfDeadlock || fault.Has(sharesKey)
-		if isOfKind && isOnItsKeys && precedes(fault, e) && (found == nil || f.Kind == "outage") {
+		if isOfKind && isOnItsKeys && precedes(fault, e) && (found == nil || f.Kind == problems.KindOutage) {
 			found = fault
 		}
 	}
 	return found
 }
 
-func slowsCommits(e *problems.Episode) bool { return e.Finding != nil && e.Finding.SlowsCommits }
+func slowsCommits(e *problems.Episode) bool { return e.Fact != nil && e.Fact.SlowsCommits }
 
 // precedes reports whether a fault happened during an episode, or just before it.
 func precedes(fault *problems.Problem, harm *problems.Episode) bool {

@@ -7,11 +7,10 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history"
-	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
@@ -39,8 +38,8 @@ func TestAnOutagesRowCountsItsLostLocks(t *testing.T) {
 		"a failed job":     {[]*problems.Episode{lost, harmAt(problems.MissedRun, problems.Outage, "cart")}, cost, 2},
 		"a crash":          {[]*problems.Episode{harmAt(problems.Lost, problems.NoRenewal, "cart")}, "Down.", 2},
 	} {
-		l := listingOf(0, append(c.harms, pastFinding("outage", "", 600_000))...)
-		rows := l.Problems(new(apitypes.Attention))
+		l := listingOf(0, append(c.harms, pastFact("outage", "", 600_000))...)
+		rows := l.Problems(nil)
 		outage := rows[slices.IndexFunc(rows, func(p Problem) bool { return p.Kind == "outage" })]
 		hasNames := slices.Contains(outage.Keys, "cart") && slices.Contains(outage.Programs, "shop")
 		if outage.Summary != c.summary || len(rows) != c.rows || hasNames != (c.summary == cost) {
@@ -80,7 +79,7 @@ func TestAPlannedRestartIsAProblemOnlyIfItKeptClientsWaiting(t *testing.T) {
 		{nil, 101, false, "!Unplanned failover"},
 		{announced, 101, true, "Planned shutdown"},
 		{announced, 400, false, "Planned shutdown"},
-		{announced, 400, true, "!" + diagnosis.TitleOutage},
+		{announced, 400, true, "!" + finding.TitleOutage},
 	} {
 		p := failover(c.back)
 		p.Slots, p.WasInUse = c.slots, func(_, _ units.Micros) bool { return c.inUse }
@@ -104,10 +103,9 @@ func TestTheEndOfAHungRunDoesNotReplaceItsDiagnosis(t *testing.T) {
 	missed, killed := harmAt(problems.MissedRun, problems.LongHold, "upload"), harmAt(problems.FailedRun, problems.Exit, "upload")
 	killed.Noticed += 60_000
 	l := listingOf(700_000, killed, missed)
-	failing := apitypes.Concern{Kind: "job", Key: "upload", Severe: true, Lines: oneLine("", "it failed")}
-	failing.SetJobState(jobs.Failing)
-	failing.Incident = &apitypes.OpenIncident{Since: time.UnixMilli(600_000)}
-	rows := l.Problems(&apitypes.Attention{Items: []apitypes.Concern{failing}})
+	failing := findingAbout(finding.JobIncident, "upload")
+	failing.Incident, failing.Facts = new(apitypes.OpenIncident), finding.Facts{"text": "it failed"}
+	rows := l.Problems(finding.List{failing})
 	row := rows[0]
 	isLedByHang := row.Title == "Runs missed" && strings.HasSuffix(row.Summary, " Now: It failed.")
 	if len(rows) != 1 || !isLedByHang || !row.Current || !row.Severe || row.Run.Key != "upload" {
@@ -127,23 +125,23 @@ func TestTheLinkOfAClosedAlertOpensItsJobsProblem(t *testing.T) {
 	for id, want := range map[string]bool{
 		"Job late/job/billing/tax": true, "Job late/billing/tax/job/billing/tax": true, "Job late/job/tax": false,
 	} {
-		if got := l.detected(id, l.Problems(new(apitypes.Attention))); (got != nil) != want {
+		if got := l.detected(id, l.Problems(nil)); (got != nil) != want {
 			t.Errorf("%s: got %+v", id, got)
 		}
 	}
 }
 
 func TestAnOutageCountsTheLocksThatExpiredAfterTheRange(t *testing.T) {
-	l := listingOf(0, harmAt(problems.Lost, problems.Outage, "cart"), pastFinding("outage", "", 590_000))
+	l := listingOf(0, harmAt(problems.Lost, problems.Outage, "cart"), pastFact("outage", "", 590_000))
 	l.To, l.judged = 590_000, nil
-	if got := l.Problems(new(apitypes.Attention))[0].Summary; got != "Down. It cost 3 locks: cart, held by shop." {
+	if got := l.Problems(nil)[0].Summary; got != "Down. It cost 3 locks: cart, held by shop." {
 		t.Errorf("got %q", got)
 	}
 }
 
 func TestADeadlockTakesOnlyTheWaitsForItsKeys(t *testing.T) {
 	for key, want := range map[string]int{"cart": 1, "stock": 2} {
-		l := listingOf(0, harmAt(problems.Timeout, problems.Deadlock, key), pastFinding("deadlock", "", 600_000, "cart", "order"))
+		l := listingOf(0, harmAt(problems.Timeout, problems.Deadlock, key), pastFact("deadlock", "", 600_000, "cart", "order"))
 		if got := l.problems(); len(got) != want {
 			t.Errorf("%s: got %d rows", key, len(got))
 		}

@@ -6,11 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/apitypes"
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/base/units"
-	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
@@ -19,27 +16,18 @@ import (
 // RecentWindow is how far GET /recent looks back.
 const RecentWindow = 15 * time.Minute
 
-// Problem is a row of the list of problems.
-type Problem struct {
-	problems.Row
-	Concern *apitypes.Concern // nil unless it is an item of the attention
-
-	Of *problems.Problem
-}
-
 // Listing has what is known about a time range, for the keys of a scope.
 type Listing struct {
 	units.Span // begins later than asked if the records do
 	Now        units.Millis
 	Gaps       []recent.Gap
 
-	findings []*problems.Episode // the detectors', the last one first
+	facts    []*problems.Episode // the detectors', the last one first
 	judged   []*problems.Problem // the gravest first
 	episodes []*problems.Episode // of any time
-	pauses   []*problems.Episode // the states of the paused jobs
 }
 
-// Listing returns the stored problems of a range. It adds the detectors' latest findings, because those must be known on
+// Listing returns the stored problems of a range. It adds the detectors' latest facts, because those must be known on
 // a node that doesn't serve, and so doesn't judge.
 func (s *Sources) Listing(asked units.Span, within scope.Scope, now units.Millis) *Listing {
 	coverage, known := s.Store.Coverage(), s.RecordedSince(now)
@@ -66,21 +54,12 @@ func (s *Sources) Listing(asked units.Span, within scope.Scope, now units.Millis
 	}
 	measured := max(l.From, now-units.MillisOf(recent.Kept))
 	l.Gaps = append(l.Gaps, latest.Slots.Until(l.To).Gaps(latest.Nodes, measured, l.To)...)
-	for _, j := range latest.Jobs {
-		if j.State == jobs.Paused {
-			e, f := problems.Detected("job", "Job paused", j.Key, "")
-			e.Keys, e.Noticed = []string{j.Key}, units.MillisOf(j.LastSuccess.Start)
-			f.Neutral, f.Since, f.Summary = true, units.MillisOf(j.Pause.Since), "The job is paused."
-			l.pauses = append(l.pauses, e)
-		}
-	}
-	slices.SortFunc(l.pauses, latestFirst)
 
 	isCurrent := func(e *problems.Episode) bool { return e.IsCurrent(now) && !e.IsHarmless() }
 	isWanted := func(e *problems.Episode) bool {
 		return isInScope(e.Keys, within) && (isCurrent(e) || e.HappenedIn(asked))
 	}
-	l.addFindings(filtered(reviewOf(latest).found, isWanted))
+	l.addFacts(filtered(reviewOf(latest).found, isWanted))
 	for _, p := range s.Store.Problems() {
 		if part := p.In(asked, isCurrent); part != nil && isInScope(part.Main().Keys, within) {
 			l.judged = append(l.judged, part)
@@ -98,13 +77,13 @@ func (l *Listing) addGaps(text string, spans ...units.Span) {
 	}
 }
 
-// addFindings adds the stored findings of the range, and what the detectors know beyond them.
-func (l *Listing) addFindings(latest []*problems.Episode) {
-	l.findings = filtered(l.episodes, func(e *problems.Episode) bool { return e.Finding != nil && e.Overlaps(l.Span) })
+// addFacts adds the stored facts of the range, and what the detectors know beyond them.
+func (l *Listing) addFacts(latest []*problems.Episode) {
+	l.facts = filtered(l.episodes, func(e *problems.Episode) bool { return e.Fact != nil && e.Overlaps(l.Span) })
 	for _, e := range latest {
-		l.findings = problems.WithLatest(l.findings, e)
+		l.facts = problems.WithLatest(l.facts, e)
 	}
-	slices.SortFunc(l.findings, latestFirst)
+	slices.SortFunc(l.facts, latestFirst)
 }
 
 // Recent is the answer to GET /recent. admin/api/openapi.yaml describes its fields.
@@ -129,12 +108,12 @@ type RecentFact struct {
 // Recent returns each symptom by itself, and no harmless changes.
 func (l *Listing) Recent() Recent {
 	r, parts := Recent{l.From, l.To, []RecentFact{}, l.Gaps}, []problems.Part{}
-	for _, p := range append(problems.Group(l.findings), l.judged...) {
+	for _, p := range append(problems.Group(l.facts), l.judged...) {
 		parts = append(parts, p.Parts...)
 	}
 	for _, part := range filtered(parts, func(p problems.Part) bool { return !p[0].IsHarmless() }) {
-		f, whole := part.Finding(), part.Span()
-		if part[0].Finding == nil {
+		f, whole := part.Fact(), part.Span()
+		if part[0].Fact == nil {
 			f.Detail = strings.TrimSpace(f.Summary + " " + f.Detail)
 		}
 		r.Facts = append(r.Facts, RecentFact{f.Kind, f.Severe, whole.From, whole.To, f.Headline, f.Detail, f.Link})
@@ -143,34 +122,6 @@ func (l *Listing) Recent() Recent {
 		return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.Headline, y.Headline))
 	})
 	return r
-}
-
-// Problems returns the rows: the current problems, the earlier ones with the gravest first, and the harmless changes.
-// now must be complete, because a problem without its concern reads as over.
-func (l *Listing) Problems(now *apitypes.Attention) []Problem {
-	states, concerns := []*problems.Episode{}, map[*problems.Episode]*apitypes.Concern{}
-	for i := range now.Items {
-		states = append(states, diagnosis.EpisodeOf(&now.Items[i], l.Now))
-		concerns[states[i]] = &now.Items[i]
-	}
-	list := []Problem{}
-	for _, p := range problems.WithStates(l.problems(), append(states, l.pauses...), l.Now) {
-		list = append(list, Problem{p.Row(l.Span, l.Now), concerns[p.State], p})
-	}
-	slices.SortStableFunc(list, func(x, y Problem) int { return x.rank() - y.rank() })
-	return list
-}
-
-func (p *Problem) rank() int {
-	switch {
-	case p.Neutral:
-		return 3
-	case p.Current:
-		return 0
-	case p.Severe:
-		return 1
-	}
-	return 2
 }
 
 // Changes returns the episodes of a range for the request report.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -22,67 +22,66 @@ type Page struct {
 
 // Page returns the page of the row with an ID, or nil. It covers the occurrences that reach into a span, each in full,
 // so a link follows an ongoing problem to its end and ignores later repeats.
-func (s *Sources) Page(id string, during units.Span, attention *apitypes.Attention, now units.Millis) *Page {
+func (s *Sources) Page(id string, during units.Span, open finding.List, now units.Millis) *Page {
 	l := s.Listing(units.Span{From: min(during.From, now), To: now}, scope.Scope{}, now)
-	rows := l.Problems(attention)
-	l.findings = filtered(l.findings, func(e *problems.Episode) bool { return e.Overlaps(during) })
+	rows := l.Problems(open)
+	l.facts = filtered(l.facts, func(e *problems.Episode) bool { return e.Overlaps(during) })
 	linked := cmp.Or(s.Store.Find(id, during), l.detected(id, rows))
-	if linked != nil && linked.Main().Finding == nil {
+	if linked != nil && linked.Main().Fact == nil {
 		linked = cmp.Or(linked.During(during), linked)             // later evidence may have moved it
 		linked = cmp.Or(withoutFaults(linked, l.faults()), linked) // one that went into a fault keeps its own page
 	}
-	p := &Page{Problem: presentOf(id, linked, rows, now)}
-	if p.Of == nil {
+	p := &Page{Problem: l.presentOf(id, linked, rows)}
+	if p.Of == nil && p.Findings == nil {
 		return nil
 	}
 
-	whole := p.Of.Row(during, now)
-	p.Row, p.Explanation = p.Of.Row(units.Span{From: whole.From, To: whole.To}, now), p.Of.Explanation(now)
+	p.describe(during, now)
+	p.describe(units.Span{From: p.From, To: p.To}, now)
+	p.Explanation = p.explanation(now)
 	x := &p.Explanation
 	p.LacksHolds = len(p.Keys) > 0 && x.Explained.To < max(s.RecordedSince(now), s.History.HoldsSince().Millis())
 	if p.From != 0 {
 		x.AddOthers(s.Store.Problems(), p.Of)
 	}
-	if slices.Contains([]string{"outage", "node", "nodes", "stall"}, p.Kind) {
+	if p.isOfNodes() || p.Kind == problems.KindStall {
 		p.Nodes = s.nodeLanes(x.Explained, now)
 	}
 	return p
 }
 
-// presentOf returns the list's row if a link's state lasts, or its problem goes on. Otherwise it has only the linked
-// problem, which may be nil. A link to one job never leads to the row of another or of several, or the other way round.
-func presentOf(id string, linked *problems.Problem, rows []Problem, now units.Millis) Problem {
+// presentOf returns the list's row if a link's finding is open, or its problem goes on. Otherwise it has what remains of
+// the linked problem beside other open findings, which may be nothing. So no link shows another job's trouble.
+func (l *Listing) presentOf(id string, linked *problems.Problem, rows []Problem) Problem {
+	isNamed := func(f *finding.Finding) bool {
+		return !isAside(f) && (idOf(f) == id || f.Kind.About == finding.OfJob && namesJob(id, f.Key()))
+	}
+	if at := slices.IndexFunc(rows, func(row Problem) bool { return row.Findings.Has(isNamed) }); at >= 0 {
+		return rows[at]
+	}
+	episode, isOfAll := strings.CutSuffix(id, problems.AllJobs)
+	isLinked := func(e *problems.Episode) bool { return e.ID == episode }
 	for _, row := range rows {
-		if c := row.Concern; c != nil && (row.Of.State.Pattern == id || c.Kind == "job" && namesJob(id, c.Key)) {
+		goesOn := row.Findings.Has(func(f *finding.Finding) bool { return l.goesOnAs(linked, f) })
+		if !goesOn || !row.Of.Has(linked.Includes) {
+			continue
+		}
+		rest := linked.Without(row.Of.Includes)
+		switch isOwn, isGroup := row.Of.Has(isLinked), strings.HasSuffix(row.ID, problems.AllJobs); {
+		case isGroup && !isOfAll && (isOwn || rest == nil):
+			return Problem{Findings: row.Findings, Of: linked, isPart: true}
+		case isOwn && isGroup == isOfAll, rest == nil:
 			return row
 		}
+		linked = rest
 	}
-	if linked == nil {
-		return Problem{}
-	}
-	id, hasAllJobs := strings.CutSuffix(id, problems.AllJobs)
-	isNamed := func(e *problems.Episode) bool { return e.ID == id }
-	own := slices.IndexFunc(rows, func(row Problem) bool { return row.Of.Has(isNamed) })
-	var present *problems.Episode
-	for i, row := range rows {
-		isOwn := i == own || own < 0 // later evidence may have replaced the link's episode
-		switch state := row.Of.State; {
-		case state == nil, !row.Of.Has(linked.Includes), !state.Continues(linked, now):
-		case isOwn && hasAllJobs == strings.HasSuffix(row.ID, problems.AllJobs):
-			return row
-		case isOwn, hasAllJobs:
-			present = cmp.Or(present, state)
-		default:
-			linked = cmp.Or(linked.Without(row.Of.Includes), linked)
-		}
-	}
-	return Problem{Of: linked.With(present, false)}
+	return Problem{Of: linked}
 }
 
-// detected returns the detector's problem with an ID, or else the record of the state that had it, or nil.
+// detected returns the detector's problem with an ID, or else the record of the finding that had it, or nil.
 func (l *Listing) detected(id string, rows []Problem) *problems.Problem {
 	// An outage may have taken a node's row since somebody copied its link.
-	list := append(l.problems(), problems.Group(l.findings)...)
+	list := append(l.problems(), problems.Group(l.facts)...)
 	if at := slices.IndexFunc(list, func(p *problems.Problem) bool { return p.RowID() == id }); at >= 0 {
 		return list[at]
 	}
@@ -92,32 +91,32 @@ func (l *Listing) detected(id string, rows []Problem) *problems.Problem {
 	}
 	isRecord := func(e *problems.Episode) bool { return isRecordOf(id, e) }
 	found := cmp.Or(filtered(list, func(p *problems.Problem) bool { return p.Has(isRecord) })...)
-	if found != nil && found.Main().Finding == nil {
+	if found != nil && found.Main().Fact == nil {
 		return found.Only(isRecord)
 	}
 	return found
 }
 
-// isRecordOf reports whether an episode is about the subject of a state's ID, which has its title, kind and place.
+// isRecordOf reports whether an episode is about the subject of a finding's ID, which has its title, kind and place.
 func isRecordOf(id string, e *problems.Episode) bool {
 	_, rest, _ := strings.Cut(id, "/")
 	kind, place, _ := strings.Cut(rest, "/")
 	isOfJob := slices.ContainsFunc(e.Keys, func(key string) bool { return namesJob(id, key) })
-	switch f := e.Finding; {
-	case kind == "deadlock":
+	switch f := e.Fact; {
+	case kind == finding.Deadlock.Group:
 		return e.HasKey(place) && (e.Cause.Kind == problems.Deadlock || f != nil && f.Kind == kind)
 	case f == nil:
 		return isOfJob && e.Symptom.IsOfJob()
 	case f.Neutral: // a stopped run has no episode, but the stop has
 		return isOfJob
-	case kind == "nodes":
-		return f.Kind == "node" && strings.HasSuffix(place, "/"+f.Where)
+	case kind == finding.Member.Group:
+		return f.Kind == problems.KindNode && strings.HasSuffix(place, "/"+f.Where)
 	default:
-		return kind == "outage" && f.Kind == kind
+		return kind == finding.NotReady.Group && f.Kind == kind
 	}
 }
 
-// namesJob reports whether an ID is that of any state of a job. Links in old notifications also have an incident's ID.
+// namesJob reports whether an ID is that of any finding of a job. Links in old notifications also have an incident's ID.
 func namesJob(id, key string) bool {
 	_, rest, _ := strings.Cut(id, "/")
 	place, isOfKey := strings.CutSuffix(rest, "job/"+key)

@@ -3,6 +3,7 @@ package listing
 import (
 	"slices"
 
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
@@ -26,13 +27,13 @@ type Subject struct {
 // Selects reports whether a problem is about the subject. Outages and missing nodes can affect every program. Slow commits
 // affect every program and key.
 func (s Subject) Selects(p *Problem) bool {
-	isOfNodes := p.Kind == "outage" || p.Kind == "node" || p.Kind == "nodes"
-	if s.Program != "" && isOfNodes || s.Area != AreaJobs && p.Of.Has(slowsCommits) {
+	if s.Program != "" && p.isOfNodes() || s.Area != AreaJobs && p.Of.Has(slowsCommits) {
 		return true
 	}
 	hasPattern := s.Pattern == "" || hasKey(p.Keys, s.Pattern)
-	isOnKey := func(e *problems.Episode) bool { return e != nil && e.HasKey(s.Key) }
-	isOfKey := s.Key == "" || slices.Contains(p.Keys, s.Key) || p.Of.Has(isOnKey) || isOnKey(p.Of.State)
+	isOnKey := func(e *problems.Episode) bool { return e.HasKey(s.Key) }
+	isOfItsKey := func(f *finding.Finding) bool { return slices.Contains(f.Keys, s.Key) }
+	isOfKey := s.Key == "" || slices.Contains(p.Keys, s.Key) || p.Of.Has(isOnKey) || p.Findings.Has(isOfItsKey)
 	hasProgram := s.Program == "" || slices.Contains(p.Programs, grouping.Program(s.Program))
 	isInArea := s.Area == "" || s.Area == p.area() || s.Area == AreaLocks && p.area() == AreaServer && len(p.Keys) > 0
 	return isInArea && hasPattern && isOfKey && hasProgram
@@ -51,13 +52,17 @@ func hasKey(keys []string, wanted string) bool {
 	})
 }
 
+func (p *Problem) isOfNodes() bool {
+	return p.Kind == problems.KindOutage || p.Kind == problems.KindNode || p.Findings.Has((*finding.Finding).IsAboutNodes)
+}
+
 func (p *Problem) area() string {
 	switch {
-	case p.IsOfJobs():
+	case p.Kind == finding.BadJob.Group, p.Findings.Has(isOfJobs):
 		return AreaJobs
-	case p.Kind == "outage", p.Kind == "disk", p.Kind == "commits": // their keys are only their victims
+	case p.Kind == problems.KindOutage, p.Kind == problems.KindDisk, p.Kind == problems.KindCommits: // their keys are only their victims
 		return AreaServer
-	case p.Kind == "quota", len(p.Keys) > 0:
+	case p.Kind == finding.NearQuota.Group, len(p.Keys) > 0:
 		return AreaLocks
 	}
 	return AreaServer

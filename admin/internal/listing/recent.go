@@ -49,7 +49,7 @@ func (v *review) addNewest(found []*problems.Episode) {
 	slices.SortFunc(found, latestFirst)
 	places := map[string]int{}
 	for _, e := range found {
-		f := e.Finding
+		f := e.Fact
 		listed := slices.IndexFunc(v.found, func(other *problems.Episode) bool { return other.Pattern == e.Pattern })
 		switch {
 		case !e.HappenedIn(v.Span):
@@ -81,7 +81,7 @@ func timeOf(e *history.Event) units.Span {
 }
 
 // episodeOf begins an episode that counts some events.
-func episodeOf(kind, title, place string, list []*history.Event) (*problems.Episode, *problems.Finding) {
+func episodeOf(kind, title, place string, list []*history.Event) (*problems.Episode, *problems.Fact) {
 	found, f := problems.Detected(kind, title, place, "time")
 	for _, e := range list {
 		found.Add(timeOf(e), 1)

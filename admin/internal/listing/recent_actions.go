@@ -88,7 +88,7 @@ func (v *review) addActions() {
 		if words, isListed := actionWords[list[0].Action]; isListed {
 			e := v.actionEpisode(words.title, words.did, list)
 			if list[0].Action == "stop" {
-				v.addStopResult(e.Finding, list)
+				v.addStopResult(e.Fact, list)
 			}
 			found = append(found, e)
 		}
@@ -104,7 +104,7 @@ func (v *review) addActions() {
 }
 
 // addStopResult says what became of some requests to stop. Only a job's record knows that.
-func (v *review) addStopResult(f *problems.Finding, stops []action) {
+func (v *review) addStopResult(f *problems.Fact, stops []action) {
 	tooLate := filtered(stops, func(a action) bool {
 		ending := v.endingAfter(a)
 		return ending.Success() || ending == lock.Failed
@@ -183,7 +183,7 @@ func (v *review) pauseEpisode(all []action) *problems.Episode {
 		did = fmt.Sprintf("paused %s for up to %s", problems.List(keys), spokenMillis(longest))
 	}
 	e := v.actionEpisode("Job paused", did, all)
-	f := e.Finding
+	f := e.Fact
 	f.Kind, f.Unit, f.Detail = "job", "", "A paused job doesn't trigger alerts."
 	if goesOn {
 		e.CurrentUntil = v.past.Now + 1

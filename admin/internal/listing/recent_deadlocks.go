@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/telemetry/events"
@@ -34,7 +34,7 @@ func (v *review) addDeadlocks() {
 	}
 	var all []*problems.Episode
 	for place, list := range groupBy(ended, placeOf) {
-		found, f := episodeOf("deadlock", diagnosis.TitleDeadlock, place, list)
+		found, f := episodeOf(problems.KindDeadlock, finding.TitleDeadlock, place, list)
 		last := list[0]
 		f.Where, f.Who = last.Key, problems.FirstOf(namesIn(stepsOf(last), programOf))
 		if len(namesIn(list, keyOf)) > 1 {

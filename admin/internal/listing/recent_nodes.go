@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -95,7 +95,7 @@ func (v *review) interruptions() (list []interruption) {
 
 // interruptionEpisode describes the interruptions in which the same nodes were missing for a majority, or none.
 func (v *review) interruptionEpisode(missing string, list []interruption) *problems.Episode {
-	e, f := problems.Detected("outage", diagnosis.TitleOutage, missing, "time")
+	e, f := problems.Detected(problems.KindOutage, finding.TitleOutage, missing, "time")
 	var lost time.Duration
 	var stories, leaders []string
 	for _, i := range list {
@@ -192,13 +192,13 @@ func (v *review) addHandOvers() {
 		last, next := terms[i-1], terms[i]
 		o := units.Span{From: min(last.Until, next.From).Millis(), To: next.From.Millis()}
 		isListed := slices.ContainsFunc(v.found, func(e *problems.Episode) bool {
-			isOfNode := e.Finding.Kind == "outage" || e.Finding.Kind == "node" && e.Finding.Where == last.Node
+			isOfNode := e.Fact.Kind == problems.KindOutage || e.Fact.Kind == problems.KindNode && e.Fact.Where == last.Node
 			return isOfNode && e.HappenedIn(units.Span{From: o.From, To: o.To + units.MillisOf(plannedWithin)})
 		})
 		if !v.wasShutDown(last) || isListed {
 			continue
 		}
-		e, f := problems.Detected("node", "Planned shutdown", last.Node, "time")
+		e, f := problems.Detected(problems.KindNode, "Planned shutdown", last.Node, "time")
 		e.Add(o, 1)
 		f.Neutral, f.Summary = true, "The server was shut down. Locks were granted again after "+spokenMillis(o.To-o.From)+"."
 		f.LinkTo(e.Span, "Show the history", "history", "kind", "outage,leader,node")
@@ -224,7 +224,7 @@ func (v *review) addNodesDown(slots recent.Slots) {
 		if a.isPlanned {
 			title = "Node down as planned"
 		}
-		e, f := episodeOf("node", title, id, list)
+		e, f := episodeOf(problems.KindNode, title, id, list)
 		longest := slices.MaxFunc(list, func(x, y *history.Event) int { return cmp.Compare(x.Held, y.Held) })
 		length := spokenMillis(longest.Held)
 		if len(list) > 1 {

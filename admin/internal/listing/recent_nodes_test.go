@@ -6,8 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/apitypes"
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -24,8 +23,8 @@ func newHour() *Past {
 
 func rowsOf(p *Past) []Problem {
 	l := &Listing{Span: units.Span{From: p.From, To: p.To}, Now: p.Now}
-	l.addFindings(reviewOf(p).found)
-	return l.Problems(new(apitypes.Attention))
+	l.addFacts(reviewOf(p).found)
+	return l.Problems(nil)
 }
 
 // wantRows checks that each row begins with its text. A problem begins with "!".
@@ -55,14 +54,14 @@ func TestAnOutageNamesTheMissingNodes(t *testing.T) {
 		e.Kind, e.Client, e.Text, e.At, e.Held = events.NodeDown, id, "unreachable from a", micros(100), 33_000
 		p.Events = append(p.Events, e)
 	}
-	wantRows(t, p, "!"+diagnosis.TitleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority.")
+	wantRows(t, p, "!"+finding.TitleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority.")
 
 	p.Events[1].At, p.Events[1].Held = micros(60), 100_000
 	if got := rowsOf(p); slices.ContainsFunc(got, func(f Problem) bool { return strings.Contains(f.Summary, "on purpose") }) {
 		t.Errorf("node c had crashed, but got %+v", got)
 	}
 	p.Slots = recent.Slots{{Node: "c", From: atSecond(50), To: atSecond(60), ShutDown: true}}
-	wantRows(t, p, "!"+diagnosis.TitleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority. "+
+	wantRows(t, p, "!"+finding.TitleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority. "+
 		"Node c had been stopped on purpose 40 s earlier.", "Node down as planned")
 }
 
@@ -76,7 +75,7 @@ func TestAStallWithAFailoverIsOneRowUnlessANodeStaysDown(t *testing.T) {
 		stall := recent.Slot{Node: id, From: atSecond(100), To: atSecond(110), Stall: 3 * time.Second, Resumed: atSecond(103)}
 		p.Slots = append(p.Slots, &stall)
 	}
-	const failover = "!" + diagnosis.TitleOutage + ": No locks were granted for 3 s. Nodes b and c were unreachable, so the cluster lost its majority. " +
+	const failover = "!" + finding.TitleOutage + ": No locks were granted for 3 s. Nodes b and c were unreachable, so the cluster lost its majority. " +
 		"The process of node b stood still. The process of node c stood still."
 	wantRows(t, p, failover)
 	p.Events[1].Held = 600_000
@@ -120,7 +119,7 @@ func TestAPlannedRestartIsANeutralRowThatConcernsEachProgram(t *testing.T) {
 }
 
 func TestAServersRestartIsOneRowHoweverShort(t *testing.T) {
-	for back, want := range map[int]string{102: "Planned shutdown", 130: "!" + diagnosis.TitleOutage} {
+	for back, want := range map[int]string{102: "Planned shutdown", 130: "!" + finding.TitleOutage} {
 		p := newHour()
 		from, to := atSecond(100).Micros(), atSecond(back).Micros()
 		p.Leaderships = []history.Term{{Until: from, Ended: true, Why: history.WhyShutDown}, {From: to, Until: p.To.Micros()}}
@@ -134,7 +133,7 @@ func TestAnOldAbsenceSaysThatItMayHaveBeenPlanned(t *testing.T) {
 	p := newHour()
 	down := history.Event{Kind: events.NodeDown, Client: "c", Text: "unreachable from a", At: atSecond(100).Micros(), Held: 50_000}
 	p.Events = []history.Event{down}
-	if got := reviewOf(p).found[0].Finding.Summary; got != summary {
+	if got := reviewOf(p).found[0].Fact.Summary; got != summary {
 		t.Errorf("within the hour: got %q", got)
 	}
 	p.Now = atSecond(3700)
@@ -142,11 +141,11 @@ func TestAnOldAbsenceSaysThatItMayHaveBeenPlanned(t *testing.T) {
 }
 
 func TestANodeThatIsDownNowDoesNotContinueAnEarlierPlannedRestart(t *testing.T) {
-	now := apitypes.Attention{Items: []apitypes.Concern{concernAbout("nodes", "c")}}
+	now := finding.List{findingAbout(finding.Member, "c")}
 	for currentUntil, want := range map[units.Millis]int{0: 2, 201: 1} {
-		planned := pastFinding("node", "c", 50)
-		planned.Finding.Neutral, planned.CurrentUntil = true, currentUntil
-		if got := listingOf(200, planned).Problems(&now); len(got) != want || got[0].Neutral || !got[0].Current {
+		planned := pastFact("node", "c", 50)
+		planned.Fact.Neutral, planned.CurrentUntil = true, currentUntil
+		if got := listingOf(200, planned).Problems(now); len(got) != want || got[0].Neutral || !got[0].Current {
 			t.Errorf("current until %d: got %+v", currentUntil, got)
 		}
 	}
@@ -162,7 +161,7 @@ func TestARowForSeveralFailoversNamesEachLeader(t *testing.T) {
 	}
 	leadFor("a", "b", "c")
 	wantRows(t, p, "!Unplanned failover: Node b took over from a. Later, node c took over from b.")
-	if got := reviewOf(p).found[0].Finding.Where; got != "a, b" {
+	if got := reviewOf(p).found[0].Fact.Where; got != "a, b" {
 		t.Errorf("the place is %q", got)
 	}
 	leadFor("a", "b", "c", "a", "b")
@@ -184,7 +183,7 @@ func TestSeveralOutagesAreAddedUp(t *testing.T) {
 		p.Outages = append(p.Outages, history.Outage{From: from, To: to, Text: "the server stopped"})
 		p.Leaderships = append(p.Leaderships, history.Term{From: to, Until: atSecond(second + 100).Micros()})
 	}
-	wantRows(t, p, "!"+diagnosis.TitleOutage+": Each time, the server stopped. No locks were granted for 20 s in total.")
+	wantRows(t, p, "!"+finding.TitleOutage+": Each time, the server stopped. No locks were granted for 20 s in total.")
 }
 
 func TestANodeThatWasCutOffReportsNoOtherAsDown(t *testing.T) {

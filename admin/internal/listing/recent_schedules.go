@@ -27,7 +27,7 @@ func (v *review) addSchedules() {
 func placeOfJob(j *jobs.Status) string { return cmp.Or(j.Line, j.Key) }
 
 // jobChange returns a harmless change of a job at a Unix time.
-func jobChange(j *jobs.Status, title, place string, at time.Duration) (*problems.Episode, *problems.Finding) {
+func jobChange(j *jobs.Status, title, place string, at time.Duration) (*problems.Episode, *problems.Fact) {
 	e, f := problems.Detected("job", title, place, "")
 	e.Add(units.Span{From: units.MillisOf(at), To: units.MillisOf(at)}, 0)
 	e.Keys, f.Where, f.Neutral = []string{j.Key}, j.Key, true

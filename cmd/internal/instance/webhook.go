@@ -41,7 +41,7 @@ func (i *Instance) startWebhook() error {
 	n.cancel = cancel
 	n.running.Go(func() {
 		n.Run(ctx, notify.Config{
-			FilePrefix: i.ledgerPrefix(), State: i.node.State, Members: i.node.Members, Health: i.console.api.Health,
+			FilePrefix: i.ledgerPrefix(), State: i.node.State, Members: i.node.Members, Findings: i.console.api.Findings,
 			History: i.console.api.Memory.History, Holders: i.console.api.Holdings, Jobs: i.jobs.Look,
 			Ping: i.Ping, Ask: i.console.forward.Ask, Logger: i.Logger,
 			KeepRuns: i.stores.Runs.Keep, Past: i.jobs.Past, Transport: i.network, Stuck: i.stores.Stuck.Report,

@@ -14,7 +14,7 @@ var parsedTexts = []struct{ source, text, parser string }{
 	{"deploy/nodeconfig/", `"WARNING: the node has revision`, "install.sh, in the output of generate merge"},
 	{"admin/internal/diagnosis/", `"%s holds %q and waits for %q"`, "every node, in the stored history"},
 	{"admin/internal/diagnosis/", `", while "`, "every node, in the stored history"},
-	{"admin/internal/diagnosis/", `"deadlock: "`, "every node, in the stored history"},
+	{"admin/finding/", `"deadlock: "`, "every node, in the stored history"},
 	{"telemetry/history/", `", because the disk of "`, "admin/story, to say why the leader changed"},
 	{"admin/backups/", `"the daily backups have stopped"`, "the next leader, in stored notifications"},
 	{"admin/notify/", `has started without records, and the cluster may have lost its data`, "the next leader, in stored notifications"},

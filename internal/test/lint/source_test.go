@@ -13,7 +13,9 @@ import (
 
 // pure are the packages whose results depend only on their input: the wire protocol, the lock
 // machine that must be identical on all replicas, the queue that it uses, and the diagnosis.
-var pure = []string{"core/wire", "core/lock", "core/internal/due", "admin/internal/diagnosis", "admin/internal/listing"}
+var pure = []string{
+	"core/wire", "core/lock", "core/internal/due", "admin/finding", "admin/internal/diagnosis", "admin/internal/listing",
+}
 
 // clock are the functions of package time that read the real time or wait for it.
 var clock = []string{"Now", "Since", "Until", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick", "Sleep"}

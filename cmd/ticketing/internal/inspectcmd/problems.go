@@ -46,6 +46,8 @@ type problemRow struct {
 		Lines []struct {
 			Name    string `json:"name,omitempty"`
 			Message string `json:"message"`
+			Summary string `json:"summary,omitempty"`
+			Detail  string `json:"detail,omitempty"`
 		} `json:"lines"`
 	} `json:"concern,omitempty"`
 

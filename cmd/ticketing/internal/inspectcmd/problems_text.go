@@ -1,6 +1,7 @@
 package inspectcmd
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -134,11 +135,24 @@ func (p *listPrinter) row(r *problemRow) {
 	}
 	p.beside(last, headline)
 	if !p.hasHealth || !r.isPartOfHealth() {
-		p.beside("", r.Summary)
+		p.beside("", r.Summary+r.originals())
 	}
 	if r.Link != "" {
 		p.beside("", r.Link)
 	}
+}
+
+// originals returns the errors that the row's summary leaves out. Each has a space before it.
+func (r *problemRow) originals() (text string) {
+	if r.Concern == nil {
+		return ""
+	}
+	for _, line := range r.Concern.Lines {
+		if line.Detail != "" {
+			text += " (" + line.Detail + ")"
+		}
+	}
+	return text
 }
 
 // isPartOfHealth reports whether the status prints the row's text anyway, together with its advice. It doesn't if the
@@ -149,7 +163,8 @@ func (r *problemRow) isPartOfHealth() bool {
 	}
 	first := r.Concern.Lines[0]
 	isPrinted := first.Name != "" || r.Kind == "deadlock" || slices.Contains(kindsOfJobs, r.Kind)
-	return isPrinted && strings.HasPrefix(strings.ToLower(r.Summary), strings.ToLower(first.Message))
+	said := cmp.Or(first.Summary, first.Message)
+	return isPrinted && strings.HasPrefix(strings.ToLower(r.Summary), strings.ToLower(said))
 }
 
 func (r *problemRow) headline() string {

@@ -20,6 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
+	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
@@ -76,7 +77,7 @@ func newStatus(p *cli.Program) *cobra.Command {
 			return err
 		}
 		switch {
-		case canRestart && o.Health.AllowsRestart():
+		case canRestart && finding.AllowsRestart(o.Health):
 			return admincli.CheckNoneNeeded(o.Members)
 		case o.Health.OnlyDeadlocks() && !strict:
 			return nil

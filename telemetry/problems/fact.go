@@ -9,10 +9,20 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
-// FailedHandshake is the place of the finding about handshakes that clients didn't finish.
+// FailedHandshake is the place of the fact about handshakes that clients didn't finish.
 const FailedHandshake = "Clients couldn't finish their handshake"
 
-// Description has the texts that a Row and a Finding share. admin/api/openapi.yaml describes them under ProblemRow.
+// The values of Description.Kind that decide which rows belong together. They are stored.
+const (
+	KindOutage   = "outage"
+	KindNode     = "node"
+	KindStall    = "stall"
+	KindDisk     = "disk"
+	KindCommits  = "commits"
+	KindDeadlock = "deadlock"
+)
+
+// Description has the texts that a Row and a Fact share. admin/api/openapi.yaml describes them under ProblemRow.
 type Description struct {
 	Kind    string     `json:"kind"`
 	Severe  bool       `json:"severe,omitempty"`
@@ -28,20 +38,15 @@ type Description struct {
 	Run     Run        `json:"-"` // whose output explains the problem; not every user may see it
 }
 
-// IsOfJobs reports whether the description is about one job or a group of them.
-func (d *Description) IsOfJobs() bool {
-	return d.Kind == "job" || d.Kind == "line" || d.Kind == "machine" || d.Kind == "machines"
-}
-
-// Finding is what a detector says about its episode. Its JSON form is part of the stored format.
-type Finding struct {
+// Fact is what a detector says about its episode. Its JSON form is part of the stored format.
+type Fact struct {
 	Description
 	Place        string   `json:"place,omitempty"` // unlike Where, it stays when a second key is affected
 	Headline     string   `json:"headline"`
 	Link         PageLink `json:"link"`
 	Admins       []string `json:"admins,omitempty"` // who AnAdmin stands for
 	SlowsCommits bool     `json:"slows_commits,omitempty"`
-	// Since is the time of the first occurrence that the sentences describe. It may be 0 in a stored finding.
+	// Since is the time of the first occurrence that the sentences describe. It may be 0 in a stored fact.
 	Since units.Millis `json:"since,omitempty"`
 }
 
@@ -51,16 +56,16 @@ type Run struct {
 	Token uint64 `json:"token,string"`
 }
 
-// Detected begins a detector's episode. The title and the place identify its row, whatever the finding says later.
-func Detected(kind, title, place, unit string) (*Episode, *Finding) {
-	f := &Finding{Description: Description{Kind: kind, Title: title, Where: place, Unit: unit}, Place: place}
-	return &Episode{Symptom: OfServer, Pattern: title + "/" + place, Finding: f}, f
+// Detected begins a detector's episode. The title and the place identify its row, whatever the fact says later.
+func Detected(kind, title, place, unit string) (*Episode, *Fact) {
+	f := &Fact{Description: Description{Kind: kind, Title: title, Where: place, Unit: unit}, Place: place}
+	return &Episode{Symptom: OfServer, Pattern: title + "/" + place, Fact: f}, f
 }
 
 // Add adds an occurrence to a detector's episode. n is 0 if there is nothing to count.
 func (e *Episode) Add(during units.Span, n int64) {
 	e.Span, e.Counts = covering(e.Span, during), append(e.Counts, Count{Span: during, N: n})
-	e.Finding.Since = e.From
+	e.Fact.Since = e.From
 }
 
 // covering is Span.Covering for spans that can be unknown, which they are if they are zero.
@@ -101,12 +106,12 @@ func WithLatest(stored []*Episode, found *Episode) []*Episode {
 	return append(slices.DeleteFunc(stored, isSame), latest)
 }
 
-// Fault returns the kind of cause that the finding is for the clients' harm, or "".
-func (f *Finding) Fault() CauseKind {
+// Fault returns the kind of cause that the fact is for the clients' harm, or "".
+func (f *Fact) Fault() CauseKind {
 	switch {
-	case f.Kind == "outage", f.Kind == "stall":
+	case f.Kind == KindOutage, f.Kind == KindStall:
 		return Outage
-	case f.Kind == "deadlock":
+	case f.Kind == KindDeadlock:
 		return Deadlock
 	case f.SlowsCommits:
 		return SlowCommits
@@ -114,11 +119,11 @@ func (f *Finding) Fault() CauseKind {
 	return ""
 }
 
-func (f *Finding) advice() string {
+func (f *Fact) advice() string {
 	switch {
-	case f.Kind == "outage" && f.Place != "":
+	case f.Kind == KindOutage && f.Place != "":
 		return adviceByCause[LostMajority]
-	case f.Kind == "node" && !f.Neutral:
+	case f.Kind == KindNode && !f.Neutral:
 		return adviceByCause[NodeDown]
 	}
 	return adviceByCause[f.Fault()]
@@ -147,7 +152,7 @@ func evidenceLink(during units.Span, text, page string, params ...string) PageLi
 }
 
 // LinkTo sets Link to a page at some time, and adds that page to Links. params are pairs of a name and a value.
-func (f *Finding) LinkTo(during units.Span, text, page string, params ...string) {
+func (f *Fact) LinkTo(during units.Span, text, page string, params ...string) {
 	f.Links = append(f.Links, evidenceLink(during, text, page, params...))
 	shown := during.Widened(margin)
 	times := []string{"from", fmt.Sprint(shown.From), "to", fmt.Sprint(shown.To)}
