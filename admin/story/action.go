@@ -79,7 +79,7 @@ func OfAction(o events.Operator, at units.Millis) apitypes.Words {
 
 	who := cmp.Or(o.User, problems.AnAdmin)
 	attempt := who + " tried to " + d.does + " " + what
-	w := say("action", notable, who+" "+d.did+" "+what+sequel, when(o.Reason != "", "“"+o.Reason+"”"))
+	w := say("action", notable, who+" "+d.did+" "+what+sequel, when(o.Reason != "", "Reason: “"+o.Reason+"”."))
 	switch o.Outcome {
 	case audit.Pending:
 		w.Text = who + " began to " + d.does + " " + what + ", which waited for the work to stop"

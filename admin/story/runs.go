@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
@@ -106,6 +107,7 @@ func skippedStart(e *event, runs []apitypes.JobStart) (start apitypes.JobStart, 
 		}
 	case events.Timeout:
 		start.Outcome, start.Text = jobs.OutcomeOverlapped, "timed out after waiting "+waitText(e)
+		start.Unusual = "timed out while it waited for the lock" // the same for waits of any length
 	case events.FailedTries:
 		start.Outcome, start.Text = jobs.OutcomeOverlapped, "skipped: the key was held or cooling down"
 		holder := lastRunAt(runs, start.Start)
@@ -119,7 +121,7 @@ func skippedStart(e *event, runs []apitypes.JobStart) (start apitypes.JobStart, 
 	isExplained := slices.ContainsFunc(runs, func(r apitypes.JobStart) bool {
 		return r.Start.Sub(start.Start).Abs() < sameStart || r.Periods > 0 && covers(&r.Run, start.Start)
 	})
-	start.Unusual = when(!isExplained, start.Text)
+	start.Unusual = when(!isExplained, cmp.Or(start.Unusual, start.Text))
 	return start, true
 }
 
@@ -147,7 +149,9 @@ func withoutRepeats(all []apitypes.JobStart) (list []apitypes.JobStart) {
 	for _, start := range all {
 		if n := len(list); n > 0 && start.Token == "" && start.Client != "" {
 			last := &list[n-1]
-			if last.Outcome == start.Outcome && start.Start.Sub(last.Start) < sameStart {
+			verb, _, _ := strings.Cut(start.Text, " ")
+			isAlike := last.Outcome == start.Outcome && strings.HasPrefix(last.Text, verb)
+			if isAlike && start.Start.Sub(last.Start) < sameStart {
 				last.Clients = append(last.Clients, start.Client)
 				continue
 			}

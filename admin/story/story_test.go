@@ -96,20 +96,21 @@ func TestActionsHaveNoRawParameters(t *testing.T) {
 		until units.Millis
 	}{
 		{"pause-job", "done", target{"for_ms": "3600000", "machine": "shop2"},
-			"ann paused the job for 1 h. “why” Host: shop2.", 3600_000},
+			"ann paused the job for 1 h. Reason: “why”. Host: shop2.", 3600_000},
 		{"pause-job", "rejected", target{"for_ms": "60000"},
-			"ann tried to pause the job for 1 min, which was rejected. “why”", 0},
+			"ann tried to pause the job for 1 min, which was rejected. Reason: “why”.", 0},
 		{"stop", "done", target{"pause_ms": "120000", "token": "7"},
-			"ann asked the holder to stop, and paused the job for 2 min. “why”", 120_000},
-		{"stop", "done", target{"pause_ms": "0", "token": "7"}, "ann asked the holder to stop. “why”", 0},
+			"ann asked the holder to stop, and paused the job for 2 min. Reason: “why”.", 120_000},
+		{"stop", "done", target{"pause_ms": "0", "token": "7"}, "ann asked the holder to stop. Reason: “why”.", 0},
 		{"force-release", "done", target{"now": "1", "token": "7"},
-			"ann released the lock by force. “why” Without waiting for the work to stop.", 0},
+			"ann released the lock by force. Reason: “why”. Without waiting for the work to stop.", 0},
 		{"release-all", "done", target{"client": "web", "released": "4", "up_to_token": "9"},
-			"ann released the locks of web by force. “why” Locks released: 4.", 0},
-		{"drop-waiter", "done", target{"client": "web", "waiter": "9-7PN75T"}, "ann removed web from the queue. “why”", 0},
-		{"promote-member", "done", target{"id": "d"}, "ann promoted node d to voter. “why”", 0},
+			"ann released the locks of web by force. Reason: “why”. Locks released: 4.", 0},
+		{"drop-waiter", "done", target{"client": "web", "waiter": "9-7PN75T"},
+			"ann removed web from the queue. Reason: “why”.", 0},
+		{"promote-member", "done", target{"id": "d"}, "ann promoted node d to voter. Reason: “why”.", 0},
 		{"apply-bundle", "done", target{"added": "client a, admin b", "id": "revision 3"},
-			"ann applied a bundle (revision 3). “why” Tokens added: client a, admin b.", 0},
+			"ann applied a bundle (revision 3). Reason: “why”. Tokens added: client a, admin b.", 0},
 	} {
 		logged := audit.Line{
 			At: time.UnixMilli(0), User: "ann", Action: c.action, Outcome: c.outcome, Reason: "why", Target: c.target,
@@ -139,9 +140,10 @@ func TestRunsAreJoined(t *testing.T) {
 		ran(2, 90_000, "succeeded"), start("failed_tries", 2, "b"),
 		start("failed_tries", 3, "b"), start("failed_tries", 3, "c"),
 		ran(4, 100, "failed"), start("paused", 5, "a"), start("paused", 6, "a"),
+		start("failed_tries", 8, "a"), start("timeout", 8, "b"),
 	}
 	recorded := []jobs.Run{*endedRun(&list[7]), {
-		Outcome: "paused", Text: "paused twice", Start: (5 * minute).Time(), PeriodEnd: (7 * minute).Time(), Periods: 2,
+		Outcome: "paused", Text: "skipped: twice", Start: (5 * minute).Time(), PeriodEnd: (7 * minute).Time(), Periods: 2,
 	}}
 	slices.Reverse(list)
 	var got []string
@@ -155,8 +157,10 @@ func TestRunsAreJoined(t *testing.T) {
 		"1 skipped: a x still held the lock | ", // it lost the race
 		"2 skipped: a x still held the lock | skipped: a x still held the lock",
 		"1 failed | failed",
-		"1 paused twice | paused twice",
+		"1 skipped: twice | skipped: twice",
 		"1 skipped: the job was paused | ",
+		"1 timed out after waiting 0 s | timed out while it waited for the lock",
+		"1 skipped: the key was held or cooling down | skipped: the key was held or cooling down",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

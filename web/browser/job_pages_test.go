@@ -60,7 +60,7 @@ func TestTheListOfJobsFollowsItsSearchAndKeepsItsPlace(t *testing.T) {
 	if out, err := forget.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	w.await(says(".banner", "not found") + " && !document.querySelector('.job-verdict, main .title button')")
+	w.await(says(".banner", "not found") + " && !document.querySelector('.job-verdict, main .title .actions > button, .title .menu-items > *')")
 
 	t.Log("on a phone, a long key stays within the card")
 	key := strings.Repeat("long", 25)

@@ -84,6 +84,14 @@ export function PauseButton({ of, onDone }) {
     ${open && html`<${dialog} of=${of} onClose=${() => setOpen('')} onDone=${onDone} />`}`;
 }
 
+/** Resume as a page's next step. @param {{of: Pausable, onDone: () => void}} props */
+export function ResumeButton({ of, onDone }) {
+  const [isOpen, setOpen] = useState(false);
+  const isOffered = of.pause && mayOperate(of.key);
+  return html`${isOffered && html`<button type="button" class="primary" onClick=${() => setOpen(true)}>Resume…</button>`}
+    ${isOpen && html`<${ResumeDialog} of=${of} onClose=${() => setOpen(false)} onDone=${onDone} />`}`;
+}
+
 /** @typedef {{of: Pausable, onClose: () => void, onDone: () => void}} PauseProps */
 
 /** @param {PauseProps} props */

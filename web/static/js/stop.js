@@ -40,13 +40,14 @@ const ownEndings = new Map([
  * @param {object} props
  * @param {Target} [props.of] missing while nothing runs
  * @param {Target[]} [props.others] further runs that the dialog offers
+ * @param {boolean} [props.primary] it is the page's next step
  * @param {() => void} props.onDone
  */
-export function StopButton({ of, others = [], onDone }) {
+export function StopButton({ of, others = [], primary = false, onDone }) {
   const [targets, setTargets] = useState(/** @type {Target[]} */ ([]));
   const offered = of && mayOperate(of.key);
   const open = () => setTargets(of ? [of, ...others] : []);
-  const button = html`<button type="button" class="danger" onClick=${open}>Stop…</button>`;
+  const button = html`<button type="button" class=${primary ? 'primary' : 'danger'} onClick=${open}>Stop…</button>`;
   const stoppable = targets.filter((target) => target.stoppable);
   const close = () => setTargets([]);
   const dialog =

@@ -2,9 +2,9 @@
 import { useRef } from '../../vendor/hooks.mjs';
 import { html, Badge } from '../ui.js';
 import { keyText, times } from '../format.js';
-import { time, useFirst } from '../contention/text.js';
+import { useFirst } from '../contention/text.js';
 import { Story } from '../history/list.js';
-import { words } from '../jobs.js';
+import { at, words } from '../jobs.js';
 import { OutputOfRun } from '../output.js';
 import { Sentence } from '../parts/controls.js';
 import { useApi } from '../parts/data.js';
@@ -34,19 +34,21 @@ function itemOfRuns(job, runs) {
   const { token = '', host, unusual = '' } = last;
   const tone = toneOf(markOf(last));
   const hasDetails = last.has_page && (tone === 'bad' || last.outcome === 'cut_short');
-  const which = runs.length > 1 ? `${times(runs.length)}, most recently ` : '';
+  const hosts = new Set(runs.map((run) => run.host));
+  const where = hosts.size > 1 ? `${hosts.size} hosts` : keyText(host ?? '');
+  const when = html`${runs.length > 1 && 'last '}<${StartTime} job=${job} run=${last} />`;
   const content = html`<b><${Sentence} text=${unusual} /></b>
-    <p class="muted">${which}<${StartTime} job=${job} run=${last} />${host && ` on ${keyText(host)}`}</p>
+    <span class="muted">${runs.length > 1 && ` · ${times(runs.length)}`}${host && ` · ${where}`}</span>
     ${hasDetails && html`<${OtherStarts} key=${token} job=${job.key} token=${token} />`}
     ${hasDetails && html`<${OutputOfRun} query=${{ key: job.key, token }} every=${0} />`}`;
   const label = tone === 'ok' || last.outcome === 'running' ? 'slow' : words(markOf(last));
-  return { at: Date.parse(last.start), label, tone: tone === 'bad' ? tone : 'warn', content };
+  return { id: unusual, when, label, tone: tone === 'bad' ? tone : 'warn', content };
 }
 
-/** @param {Api.ActivityEntry} entry */
-function itemOfAction(entry) {
-  const content = html`<${Story} of=${entry} /><p class="muted">${time(entry.at_ms)}</p>`;
-  return { at: entry.at_ms, label: 'action', tone: 'accent', content };
+/** @param {Api.Job} job @param {Api.ActivityEntry} entry */
+function itemOfAction(job, entry) {
+  const when = at(job, new Date(entry.at_ms).toJSON());
+  return { id: entry.event.id, when, label: 'action', tone: 'accent', content: html`<${Story} of=${entry} />` };
 }
 
 /** @param {{of: Api.Job, runs: Api.JobRun[], shownFailure?: string}} props shownFailure: a token; the page shows that run */
@@ -55,9 +57,9 @@ export function UnusualRuns({ of: job, runs, shownFailure }) {
   // A pause can have begun long before the range.
   const query = { key: job.key, kind: 'action', since: '30d' };
   const actions = useApi('/activity', query, interval, job.pause?.until ?? '').data?.entries ?? [];
-  const isListed = (/** @type {Api.ActivityEntry} */ { at_ms: at, action, event }, /** @type {number} */ i) => {
-    const end = Math.min(event.words?.until_ms ?? at, actions[i - 1]?.at_ms ?? Infinity);
-    return action?.outcome === 'done' && end >= range.from && (range.since !== '' || at <= range.to);
+  const isListed = (/** @type {Api.ActivityEntry} */ { at_ms: from, action, event }, /** @type {number} */ i) => {
+    const end = Math.min(event.words?.until_ms ?? from, actions[i - 1]?.at_ms ?? Infinity);
+    return action?.outcome === 'done' && end >= range.from && (range.since !== '' || from <= range.to);
   };
   const unusual = runs.filter((run) => run.unusual && isIn(run, range));
   const groups = [...new Set(unusual.map((run) => run.unusual))].map((text) =>
@@ -67,15 +69,16 @@ export function UnusualRuns({ of: job, runs, shownFailure }) {
     !shownFailure || group.every((run) => run.token !== shownFailure);
   const all = [
     ...groups.filter(isNew).map((group) => itemOfRuns(job, group)),
-    ...actions.filter(isListed).map(itemOfAction),
+    ...actions.filter(isListed).map((entry) => itemOfAction(job, entry)),
   ];
   const [items, more] = useFirst(all, firstItems);
   if (all.length === 0) return null;
 
   const rows = items.map(
-    ({ label, tone, content, at }) => html`<li key="${label} ${at}">
+    ({ label, tone, content, id, when }) => html`<li key=${id}>
       <${Badge} kind=${tone}>${label}<//>
       <div>${content}</div>
+      <span class="muted">${when}</span>
     </li>`,
   );
   return html`<section class="card flush job-unusual">

@@ -31,7 +31,7 @@ import { pageRange } from '../parts/range-picker.js';
 import { Problems } from '../problems/list.js';
 import { OutageLink, runLink, runText } from '../runs.js';
 import { back, currentPage, href } from '../state.js';
-import { PauseButton, PauseNote } from '../pause.js';
+import { PauseButton, PauseNote, ResumeButton } from '../pause.js';
 import { StopButton, StopNote, targetsOf } from '../stop.js';
 import { mayOperate } from '../team.js';
 
@@ -53,10 +53,14 @@ export function JobPage({ note }) {
   const when = (data && withFile(schedule(data), data)) || 'A job and its recent runs';
   const question = html`<${LabeledKey} label=${data?.label} name=${key} />${when}`;
   const [oldest, ...others] = data ? targetsOf(data) : [];
+  const failed = data && !data.pause && unresolvedFailure(data)?.token;
   return html`<${Title} title=${keyText(data?.label ?? key)} head=${head} question=${question}>
-      <${StopButton} of=${oldest} others=${others} onDone=${reload} />
-      ${data && html`<${PauseButton} of=${data} onDone=${reload} />`}
+      ${failed && html`<a class="button primary" href=${runLink(key, failed)}>Show the failed run</a>`}
+      <${StopButton} of=${data?.state === 'slow' ? oldest : undefined} others=${others} primary onDone=${reload} />
+      ${data && html`<${ResumeButton} of=${data} onDone=${reload} />`}
       <${Menu}>
+        <${StopButton} of=${oldest} others=${others} onDone=${reload} />
+        ${data && html`<${PauseButton} of=${data} onDone=${reload} />`}
         ${data && !data.watched && html`<a href=${href('/key', { key })}>Show its lock</a>`}
         ${data && mayOperate(key) && html`<${RecordActions} of=${data} onChanged=${reload} />`}
       <//>

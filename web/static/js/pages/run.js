@@ -41,8 +41,11 @@ export function RunPage() {
   const head = html`<a class="name" href=${parent}><${JobName} label=${job?.label} name=${key} whole /></a>`;
   const subtitle = details.data ? html`The run of <${Time} at=${details.data.run.start} />` : 'A run';
   return html`<${Title} title=${`Run of ${keyText(key)}`} head=${head} question=${subtitle}>
-      <${StopButton} of=${target} onDone=${reload} />
-      <${Menu}>${job && html`<${PauseButton} of=${job} onDone=${reload} />`}<//>
+      <${StopButton} of=${job?.state === 'slow' ? target : undefined} primary onDone=${reload} />
+      <${Menu}>
+        <${StopButton} of=${target} onDone=${reload} />
+        ${job && html`<${PauseButton} of=${job} onDone=${reload} />`}
+      <//>
     </${Title}>
     ${answered(
       details,
@@ -72,6 +75,9 @@ function Verdict({ of: details, job }) {
   const slow = running && limit > 0 && run.duration_ms > limit;
   const state = slow ? 'slow' : run.outcome;
 
+  const toLogs = html`<a class="button ${running ? '' : 'primary'}" href=${logs} target="_blank" rel="noreferrer">
+    Open its logs ↗
+  </a>`;
   let text = runText({ ...run, text: run.detail ?? run.text });
   if (run.stopped && run.outcome === 'interrupted') text = 'stopped by an admin';
   if (running) text = `running for ${duration(run.duration_ms)}`;
@@ -85,7 +91,7 @@ function Verdict({ of: details, job }) {
     ${run.lost_in && html`<p><${OutageLink} of=${run} button /></p>`}
     ${toneOf(run.outcome) === 'bad' && html`<${OtherStarts} key=${run.token} job=${details.key} token=${run.token} />`}
     <${Output} of=${details} />
-    ${logs && html`<p><a class="button primary" href=${logs} target="_blank" rel="noreferrer">Open its logs ↗</a></p>`}
+    ${logs && html`<p>${toLogs}</p>`}
   </section>`;
 }
 
