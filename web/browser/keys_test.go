@@ -52,7 +52,7 @@ func TestRenewedLockIsNotExpiring(t *testing.T) {
 	w.to("/keys?expiring=60")
 	w.awaitText("No active key matches")
 	w.to("/key?key=scheduler")
-	w.await("[...document.querySelectorAll('.facts dt')].some((d) => d.textContent === 'renewed' && /^([3-9]|[1-9][0-9]+) times$/.test(d.nextElementSibling.textContent))")
+	w.await("[...document.querySelectorAll('.facts dt')].some((d) => d.textContent === 'Renewed' && /^([3-9]|[1-9][0-9]+) times$/.test(d.nextElementSibling.textContent))")
 	w.awaitText("held since")
 	w.awaitText(`<b>scheduler</b>\u{202e}[4121]`)
 	w.wide(t)

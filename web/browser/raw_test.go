@@ -50,7 +50,7 @@ func (b *tab) walkInWords(further ...string) {
 		b.to("/none")
 		b.awaitText("Page not found")
 		b.to(path)
-		b.await("document.querySelector('main h1') && !document.querySelector('main .loading')")
+		b.await("document.querySelector('main h1') && !document.querySelector('main').innerText.includes('Loading…')")
 		b.inWords(b.t)
 	}
 }
