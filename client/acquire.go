@@ -79,17 +79,17 @@ func (b *Broker) acquire(ctx context.Context, began time.Duration, trail *timeli
 	if r.limit != 0 {
 		c.deadline = min(c.deadline, r.limit)
 	}
+	c.contextEnd = never
+	if end, limited := ctx.Deadline(); limited {
+		c.contextEnd = after(began, max(time.Until(end), 0))
+	}
 	ticket := &Ticket{ticketHook: b.hookOfTickets, b: b, key: r.key, trace: r.trace, site: r.site}
 	c.ticket, c.claim, c.trace = ticket, r.claim, r.trace
 	if r.claim != nil {
 		ticket.forHandle = r.claim.forHandle
 	}
 
-	if bad = b.submit(c); bad == nil {
-		b.awaitOutcome(ctx, c)
-	} else {
-		c.fault = bad
-	}
+	b.sendAcquire(ctx, c)
 	if c.fault == nil {
 		b.recheckGrant(ctx, c)
 	}
@@ -97,6 +97,32 @@ func (b *Broker) acquire(ctx context.Context, began time.Duration, trail *timeli
 		return nil, c.nodeAddr(), c.error(b.clock.mono())
 	}
 	return ticket, c.nodeAddr(), nil
+}
+
+// sendAcquire returns when c has its outcome. While an overloaded session holds c back, it offers c again after
+// growing pauses, and at once to the next session.
+func (b *Broker) sendAcquire(ctx context.Context, c *call) {
+	pause := holdRetryFirst
+	for {
+		c.fault, c.notBefore = nil, 0
+		if bad := b.submit(c); bad != nil {
+			c.fault = bad
+			return
+		}
+		b.awaitOutcome(ctx, c)
+		if c.fault != heldBack {
+			return
+		}
+		left := c.usefulUntil() - b.clock.mono()
+		pause = b.pause(ctx, min(pause, max(left/2, holdRetryFirst)), c.deadline, c.sess, nil)
+		if ctx.Err() != nil {
+			c.fault = &fault{kind: ErrCancelled, cause: ctx.Err(), detail: heldBack.detail}
+			return
+		}
+		if b.clock.mono() >= c.deadline {
+			return
+		}
+	}
 }
 
 // submit gives c an owner number and admits it. It returns why it can't, or nil.

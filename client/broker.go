@@ -79,8 +79,10 @@ type Broker struct {
 
 	credentials credentialsHash // current credentials, which new sessions use
 
-	compensations int // pending
-	dropped       uint64
+	compensations         int // pending
+	dropped               uint64
+	givenUp               uint64 // compensations that were dropped or got no answer
+	nextUnreleasedWarning time.Duration
 
 	held        [wire.MaxLease + 1]ticketList // by the seconds left when tracked, so that each list is ordered by expiry
 	heldCount   int

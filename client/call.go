@@ -35,8 +35,8 @@ const (
 	// would stop reading from the connection.
 	maxRenewals = wire.MaxRenewalsInFlight / 2
 	// maxCompensations is the maximum number of pending compensations, including those
-	// that wait for a permit.
-	maxCompensations = 1024
+	// that wait for a permit. All pending acquires can need one at the same moment.
+	maxCompensations = MaxPendingLimit
 )
 
 // callState is the progress of a call.
@@ -93,8 +93,9 @@ type call struct {
 	trace    *traceParent   // acquire, release; nil outside a trace
 
 	// All times are on the broker's monotonic clock.
-	began    time.Duration
-	deadline time.Duration
+	began      time.Duration
+	deadline   time.Duration
+	contextEnd time.Duration // acquire: the deadline of its caller's context, or never
 
 	// Progress.
 	state         callState
@@ -109,6 +110,7 @@ type call struct {
 	notBefore     time.Duration  // parked: no retry before
 	attempts      int            // attempts that ended without an answer
 	maybeSent     bool           // in any attempt
+	inBacklog     bool           // sent acquire: its session's backlog counts it
 	mayBeReleased bool           // release: an earlier attempt may have released the lock, so N is ambiguous
 	timeline      *timeline      // for tracing; nil if the call is not traced
 	resent        *resentRenewal // renew: nil until it has two attempts at once

@@ -67,9 +67,9 @@ type Config struct {
 	// Logger receives messages about connections and jobs, and about who holds a lock that Hold has been waiting for a
 	// long time. The client token is never logged.
 	//
-	// With nil, lost locks and the messages of [Broker.Job] and package fence go to slog.Default. If the program has
-	// called slog.SetDefault, that logger is also told when the cluster was restored, moved or replaced, and about long
-	// waits that have no HoldOptions.Waiting or OnWait callback.
+	// With nil, lost locks, failed background releases and the messages of [Broker.Job] and package fence go to
+	// slog.Default. If the program has called slog.SetDefault, that logger is also told when the cluster was restored,
+	// moved or replaced, and about long waits that have no HoldOptions.Waiting or OnWait callback.
 	Logger *slog.Logger
 
 	// Events, if set, is called for every event, possibly from several goroutines at once.

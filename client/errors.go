@@ -76,8 +76,8 @@ var (
 	// ErrBusy means that the server rejected the acquire, because a limit is reached or
 	// the server is stopping. The lock was not acquired. Try again later.
 	ErrBusy = errors.New("server busy")
-	// ErrClientCapacity means that Config.MaxPending requests of this broker were
-	// pending for the entire wait. Nothing was sent.
+	// ErrClientCapacity means that Config.MaxPending requests of this broker were pending for the entire wait, or more
+	// than an overloaded server could have answered in time. Nothing was sent.
 	ErrClientCapacity = errors.New("too many pending requests")
 	// ErrCancelled means that the context ended and the request had no effect: it was not sent,
 	// or the server confirmed the cancellation. The error also matches the context's error. If the call was waiting

@@ -76,8 +76,9 @@ const maxNotes = 256
 // notes, so that a slow logger or event function doesn't block a session.
 type note struct {
 	Event
-	level slog.Level
-	text  string // log message; if empty, nothing is logged
+	level   slog.Level
+	text    string // log message; if empty, nothing is logged
+	givenUp uint64 // in a warning about a release that was given up: how many were so far
 }
 
 // levelOf returns the log level for the end of a session. It is debug if the broker closed the
@@ -146,6 +147,9 @@ func (b *Broker) report() {
 		logger := b.cfg.Logger
 		if n.Kind == EventIdentity {
 			logger = cmp.Or(b.programLogger(), logger)
+		}
+		if n.givenUp > 0 {
+			logger, attrs = b.loudLogger(), append(attrs, slog.Uint64("total", n.givenUp))
 		}
 		logger.LogAttrs(context.Background(), n.level, n.text, attrs...)
 	}

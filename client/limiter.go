@@ -186,6 +186,9 @@ func (b *Broker) afterOutcome(c *call, now time.Duration) {
 		if c.fault == lateForCooldown {
 			n.level, n.text = slog.LevelWarn, "job may run again"
 		}
+		if !c.fault.isDecided() && !c.isLate && !b.closing {
+			b.warnOfUnreleased(&n, now)
+		}
 		b.note(n)
 	case forClose:
 		if !c.fault.isDecided() {

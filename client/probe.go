@@ -59,6 +59,7 @@ func (s *session) handleProbeReply(now time.Duration) {
 		s.b.end(s, errTooOld, now)
 		return
 	}
+	s.noteQueued(now)
 	p := &s.probe
 	p.floor = p.at
 	p.key, p.sent = "", false

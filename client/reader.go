@@ -68,6 +68,9 @@ func (s *session) handleData(data []byte, now instant) bool {
 		if err := s.dec.Err(); err != nil && !more {
 			s.malformedReply(err, now.mono)
 		}
+		if s.acquires.n > 0 { // they may have yielded to releases
+			s.wakeWriter()
+		}
 		ended := s.state == sessionEnded
 		b.unlock()
 		if !more {
@@ -128,6 +131,7 @@ func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 		return
 	}
 	c.timeline.answer(now.mono)
+	s.backlog.noteAnswer(c, now.mono)
 	if c.hasClaim() {
 		c.claim.noteAnswer(c, r)
 	}
@@ -136,7 +140,7 @@ func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 		if c.hasClaim() && r.Ext != nil {
 			s.b.noteStop(c.ticket, r.Ext.Intervention)
 		}
-		mayHaveQueued := c.inQueue || c.blocking() && !c.hasClaim()
+		mayHaveQueued := c.inQueue || c.queuesSilently()
 		if !mayHaveQueued {
 			s.b.patience.noteAnswer(now.mono - c.sentAt.mono)
 		}

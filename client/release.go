@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"errors"
+	"log/slog"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -162,7 +164,7 @@ func (b *Broker) releaseInBackground(t *Ticket) {
 }
 
 // compensate releases a grant that no ticket holds. If too many such releases are pending, it
-// does nothing, and the key is free when the lease expires.
+// only logs a warning, and the key is free when the lease expires.
 func (b *Broker) compensate(key string, token uint64, now time.Duration) {
 	if c := b.newCompensation(key, releaseTimeout, now); c != nil {
 		c.token = token
@@ -179,7 +181,12 @@ func (b *Broker) newCompensation(key string, within, now time.Duration) *call {
 func (b *Broker) newBackgroundRelease(key string, within, now time.Duration, room int) *call {
 	if b.compensations >= room || b.closed {
 		b.dropped++
-		b.note(note{Event: Event{Kind: EventCompensationDropped, Key: key}})
+		n := note{Event: Event{Kind: EventCompensationDropped, Key: key}}
+		if !b.closed {
+			n.Err = errTooManyReleases
+			b.warnOfUnreleased(&n, now)
+		}
+		b.note(n)
 		return nil
 	}
 	b.compensations++
@@ -187,6 +194,23 @@ func (b *Broker) newBackgroundRelease(key string, within, now time.Duration, roo
 	c.op, c.key, c.purpose = wire.OpRelease, key, forCompensation
 	c.began, c.deadline = now, now+within
 	return c
+}
+
+// unreleasedWarningPause is the least time between two warnings about releases that were given up.
+const unreleasedWarningPause = 10 * time.Second
+
+var errTooManyReleases = errors.New("too many releases are pending")
+
+// warnOfUnreleased counts a release that was given up in the background. It makes n a warning with the count so far,
+// unless there has just been one.
+func (b *Broker) warnOfUnreleased(n *note, now time.Duration) {
+	b.givenUp++
+	if now < b.nextUnreleasedWarning {
+		return
+	}
+	b.nextUnreleasedWarning = now + unreleasedWarningPause
+	n.level, n.text = slog.LevelWarn, "release failed, so the key may stay locked until its lease ends"
+	n.givenUp = b.givenUp
 }
 
 // unansweredFault returns the outcome of a release or renewal that was not answered in time.

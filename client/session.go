@@ -114,7 +114,8 @@ type session struct {
 	sentAcquires callList
 	sentReleases callList // releases and renewals
 
-	probe probe
+	probe   probe
+	backlog backlog
 
 	replacedAt  time.Duration // when a second session was opened because this one was silent
 	confirmedAt time.Duration // when a second session last showed that its node still leads
@@ -223,6 +224,7 @@ func (s *session) addSent(c *call) {
 func (s *session) removeSent(c *call) {
 	if c.byOwner() {
 		s.sentOwners.remove(c.owner)
+		s.backlog.remove(c)
 		return
 	}
 	first := s.sentTokens.get(c.token)

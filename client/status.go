@@ -87,6 +87,8 @@ func (b *Broker) unsentFault(c *call) *fault {
 	switch {
 	case c.state == callWaiting:
 		return &fault{kind: ErrTimeout, cause: ErrClientCapacity, detail: "the limit was reached for the entire wait"}
+	case c.state == callQueued && c.sess.yieldsToReleases():
+		return heldBack
 	case c.state == callQueued:
 		return &fault{kind: ErrTimeout, cause: ErrNotConnected, detail: "the request could not be sent in time"}
 	}

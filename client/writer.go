@@ -88,9 +88,13 @@ func (s *session) fillBuffer(buf []byte, now instant) []byte {
 		buf = s.appendRelease(buf, c, now)
 	}
 	for c := s.acquires.head; c != nil && len(buf) < maxWrite && !s.mustNegotiate(c); c = s.acquires.head {
+		if s.yieldsToReleases() {
+			break
+		}
 		buf = s.appendAcquire(buf, c, now)
 	}
-	buf = s.appendProbe(buf, now) // for mustNegotiate
+	s.probeBacklog(now.mono)
+	buf = s.appendProbe(buf, now) // for mustNegotiate and probeBacklog
 	n := 0
 	for ; n < len(s.cancels) && len(buf) < maxWrite; n++ {
 		buf = wire.Request{Op: wire.OpCancel, Owner: s.cancels[n].owner, Key: s.cancels[n].key}.Append(buf)
@@ -140,6 +144,10 @@ func (s *session) appendAcquire(buf []byte, c *call, now instant) []byte {
 	if c.isQuery() {
 		return s.appendQuery(buf, c, now)
 	}
+	if !s.backlog.admits(c, now.mono) {
+		s.b.finish(c, heldBack, now.mono)
+		return buf
+	}
 	var wait time.Duration
 	switch {
 	case c.wait == 0:
@@ -153,6 +161,7 @@ func (s *session) appendAcquire(buf []byte, c *call, now instant) []byte {
 	}
 	s.acquires.remove(c)
 	s.markSent(c, now)
+	s.backlog.add(c, now.mono)
 	c.answerDueAt += wait
 	c.cancelAt = c.deadline
 	if c.answerDueAt >= c.deadline && c.answerDueAt-c.deadline < serverTimeoutGrace {

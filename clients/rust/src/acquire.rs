@@ -25,6 +25,9 @@ const IMMEDIATE_TIME: Duration = Duration::from_secs(5);
 pub(crate) const TIMEOUT_TIME: Duration = Duration::from_millis(100);
 /// How long an acquire keeps its place in a full broker, and the longest wait without a claim.
 pub(crate) const TURN: Duration = Duration::from_secs(wire::MAX_WAIT);
+/// The first and the longest pause before an acquire that was held back is offered to the same session again.
+const FIRST_OVERLOAD_PAUSE: Duration = Duration::from_millis(100);
+const LONGEST_OVERLOAD_PAUSE: Duration = Duration::from_secs(1);
 const UNFOLLOWED: &str = "granted by another cluster, or by this one as it was before a restore; the grant is void";
 /// Why an acquire fails whose grant arrives after its deadline.
 pub(crate) const GRANTED_LATE: &str = "granted too late; the lock is being released";
@@ -142,7 +145,7 @@ impl TicketBroker {
         let deadline = began + if immediate { IMMEDIATE_TIME.max(attempt.patience) } else { wait };
         let deadline = latest.map_or(deadline, |latest| latest.min(deadline));
         let owner = self.next_id()?;
-        let mut pause = FIRST_PAUSE;
+        let (mut pause, mut overload_pause) = (FIRST_PAUSE, FIRST_OVERLOAD_PAUSE);
         loop {
             let place =
                 timeout_at(deadline.min(began + TURN), broker.acquires.take(key)).await.map_err(|_| no_place())?;
@@ -174,6 +177,7 @@ impl TicketBroker {
                 claim: claim.cloned(),
                 attempt: 0,
                 queued: false,
+                in_backlog: false,
                 caller: Some(Caller { answer, place }),
                 sent: None,
                 withdrawn: false,
@@ -182,7 +186,7 @@ impl TicketBroker {
             let pending = Pending { session: &session, places: &self.0.acquires, owner, answered, decided: false };
             let handed_over = Instant::now();
             let outcome = pending.wait(wait, deadline).await;
-            let was_too_slow = immediate && Instant::now() >= deadline;
+            let was_too_slow = immediate && Instant::now() >= deadline && !matches!(outcome, Err(Failed::HeldBack));
             if was_too_slow {
                 self.cluster().patience.note_silence(handed_over.elapsed());
             }
@@ -205,6 +209,18 @@ impl TicketBroker {
                     let err = Error::new(ErrorKind::Indeterminate, text);
                     return Err(if why.is(ErrorKind::Protocol) { err.because(ErrorKind::Protocol) } else { err });
                 }
+                Err(Failed::HeldBack) => {
+                    overload_pause = overload_pause.min(FIRST_OVERLOAD_PAUSE.max((deadline - Instant::now()) / 2));
+                    let again = Instant::now() + overload_pause.mul_f64(0.5 + fastrand::f64() / 2.0);
+                    drop(timeout_at(again.min(deadline), self.cluster().until_replaced(&session)).await);
+                    if Instant::now() >= deadline {
+                        return Err(held_back());
+                    }
+                    overload_pause = (2 * overload_pause).min(LONGEST_OVERLOAD_PAUSE);
+                }
+                Err(Failed::Unsent) if Instant::now() >= deadline && self.cluster().release_queue.is_behind() => {
+                    return Err(held_back());
+                }
                 Err(Failed::Unsent) if Instant::now() >= deadline => {
                     let why = "the request could not be sent in time";
                     return Err(Error::new(ErrorKind::Timeout, why).because(ErrorKind::NotConnected));
@@ -214,6 +230,11 @@ impl TicketBroker {
             pause = (2 * pause).min(LONGEST_PAUSE);
         }
     }
+}
+
+fn held_back() -> Error {
+    let why = "the server is not keeping up, so the request wasn't sent";
+    Error::new(ErrorKind::Timeout, why).because(ErrorKind::ClientCapacity)
 }
 
 fn check_left(left: Duration, min_work: Duration) -> Result<(), Error> {

@@ -16,8 +16,10 @@ use tokio::{
 
 use crate::{
     Error, ErrorKind, Lock, Token,
+    backlog::MAX_RELEASES,
     cluster::{Away, Cluster, Leases},
     config::Config,
+    log::Repeated,
     places::Places,
     requests::Action,
     successes::{Successes, Unconfirmed},
@@ -38,14 +40,12 @@ pub(crate) const ANSWER_TIME: Duration = Duration::from_millis(250);
 /// The first and the longest pause before an unsent request is tried again.
 pub(crate) const FIRST_PAUSE: Duration = Duration::from_millis(10);
 pub(crate) const LONGEST_PAUSE: Duration = Duration::from_millis(100);
-/// The highest number of pending releases.
-const MAX_RELEASES: usize = 128;
 /// The highest number of pending renewals. They fill one log entry, and are half of what a server accepts.
 const MAX_RENEWALS: usize = 1024;
 /// The highest number of pending requests for holders.
 const MAX_OBSERVERS: usize = 1024;
 /// The highest number of releases in the background.
-const MAX_BACKGROUND: usize = 1024;
+const MAX_BACKGROUND: usize = 16384;
 
 /// Connects a process to a lock server or a cluster. Create one per process and share it: clones use
 /// the same connections.
@@ -75,6 +75,8 @@ pub(crate) struct Broker {
     /// The number of these releases and of calls of `Hold`. `close` waits for them.
     background: watch::Sender<usize>,
     successes: Successes,
+    /// Warns of the releases that were given up in the background.
+    pub given_up: Repeated,
 }
 
 impl TicketBroker {
@@ -95,6 +97,7 @@ impl TicketBroker {
             cancels: Arc::new(Semaphore::new(2 * max_pending + MAX_BACKGROUND)),
             background: watch::Sender::new(0),
             successes: Successes::default(),
+            given_up: Repeated::default(),
         }))
     }
 

@@ -20,6 +20,7 @@ use tokio::{
 
 use crate::{
     Error, ErrorKind, Token,
+    backlog::ReleaseQueue,
     config::{Config, MAX_NODES, parse_address},
     connect::{self, Connection, REDIAL_PAUSE, Ready},
     error::CROWDED,
@@ -56,6 +57,7 @@ pub(crate) trait Leases: Send + Sync {
 pub(crate) struct Cluster {
     pub config: Config,
     pub patience: Patience,
+    pub release_queue: ReleaseQueue,
     runtime: Handle,
     broker: Weak<dyn Leases>,
     nodes: Mutex<Vec<Node>>,
@@ -194,6 +196,7 @@ impl Cluster {
         let cluster = Arc::new(Self {
             config,
             patience: Patience::default(),
+            release_queue: ReleaseQueue::default(),
             runtime,
             broker,
             nodes: Mutex::default(),
@@ -658,6 +661,10 @@ impl Router for Cluster {
     fn set_silent(&self, session: &Session, silent: bool) {
         self.serving
             .send_if_modified(|serving| serving.is(session) && mem::replace(&mut serving.silent, silent) != silent);
+    }
+
+    fn are_releases_behind(&self) -> bool {
+        self.release_queue.is_behind()
     }
 
     fn is_serving(&self) -> bool {

@@ -19,8 +19,8 @@ pub(crate) const MAX_WRITE: usize = 32 << 10;
 
 impl State {
     /// Puts what is to be sent into a buffer. From here on, it may have been sent. Returns the requests
-    /// that will never be sent.
-    pub fn fill(&mut self, out: &mut Vec<u8>) -> Vec<Answer> {
+    /// that will never be sent. While the releases are behind, most acquires stay in their queue.
+    pub fn fill(&mut self, out: &mut Vec<u8>, are_releases_behind: bool) -> Vec<Answer> {
         let mut answers = Vec::new();
         let now = Moment::now(); // no lease starts earlier
         let repeats_hello = mem::take(&mut self.question.unsent);
@@ -31,13 +31,16 @@ impl State {
         if !self.server.known && self.probe.key.is_none() {
             self.probe.key = self.unsent_key();
         }
+        if self.probe.key.is_none() && self.backlog.needs_probe(now.timer) {
+            self.probe.key = self.acquires.values().next().map(|call| call.key.clone());
+        }
         if let (Some(key), None) = (&self.probe.key, self.probe.sent) {
             Request { op: b'R', key, ..Request::default() }.append(out);
             self.probe.sent = Some(now);
         }
         if self.server.known {
             self.fill_changes(out, now, &mut answers);
-            self.fill_acquires(out, now, &mut answers);
+            self.fill_acquires(out, now, are_releases_behind, &mut answers);
             self.fill_observes(out, &mut answers);
         }
         for owner in self.cancels.drain(..) {
@@ -82,15 +85,19 @@ impl State {
         }
     }
 
-    fn fill_acquires(&mut self, out: &mut Vec<u8>, now: Moment, answers: &mut Vec<Answer>) {
-        while let Some(owner) = self.queue.pop_front_if(|_| out.len() < MAX_WRITE) {
+    fn fill_acquires(&mut self, out: &mut Vec<u8>, now: Moment, are_releases_behind: bool, answers: &mut Vec<Answer>) {
+        while out.len() < MAX_WRITE && !(are_releases_behind && self.backlog.is_large()) {
+            let Some(owner) = self.queue.pop_front() else { break };
             let Some(call) = self.acquires.get_mut(&owner) else {
                 continue; // withdrawn
             };
-            if let Err(why) = call.append(owner, now, &self.server, out) {
+            let is_admitted = self.backlog.admits(call.deadline, now.timer);
+            let appended = if is_admitted { call.append(owner, now, &self.server, out) } else { Err(Failed::HeldBack) };
+            if let Err(why) = appended {
                 answers.extend(self.acquires.remove(&owner).map(|call| Answer::Acquired(call, Err(why))));
             } else {
-                call.sent = Some(now);
+                (call.sent, call.in_backlog) = (Some(now), true);
+                self.backlog.add(call.may_have_queued(), now.timer);
                 self.sent_claims |= call.is_claimed();
             }
         }

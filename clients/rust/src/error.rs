@@ -16,7 +16,8 @@ pub enum ErrorKind {
     /// The server rejected the acquire, because a limit is reached or the server is stopping. Try
     /// again later.
     Busy,
-    /// Too many requests of this broker were pending for the entire wait. Nothing was sent.
+    /// Too many requests of this broker were pending for the entire wait, or more than an overloaded server could have
+    /// answered in time. Nothing was sent.
     ClientCapacity,
     /// The request may have been sent, but its result is unknown. After an acquire, the key may
     /// stay locked until the lease expires: don't enter the critical section. After a release, the

@@ -4,6 +4,7 @@
 
 mod acquire;
 mod addresses;
+mod backlog;
 mod blocker;
 mod broker;
 mod builder;

@@ -3,9 +3,35 @@
 use std::{
     fmt::Display,
     io::{Write, stderr},
+    sync::{Mutex, PoisonError},
+    time::Duration,
 };
 
+use tokio::time::Instant;
 use tracing::{dispatcher, subscriber::NoSubscriber};
+
+/// The least time between two messages of a [`Repeated`] warning.
+const REPEAT_PAUSE: Duration = Duration::from_secs(10);
+
+/// A warning that can come in floods. It has how often it was due, and when it was last logged.
+#[derive(Default)]
+pub(crate) struct Repeated(Mutex<(u64, Option<Instant>)>);
+
+impl Repeated {
+    /// Logs like [`always`], with the count so far, unless it has just done so.
+    pub fn warn(&self, message: &str, key: &str, reason: &dyn Display) {
+        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let (count, logged) = &mut *state;
+        *count += 1;
+        if logged.is_some_and(|logged| logged.elapsed() < REPEAT_PAUSE) {
+            return;
+        }
+        *logged = Some(Instant::now());
+        let reason = format!("{reason} ({count} so far)");
+        drop(state);
+        always(message, key, &reason);
+    }
+}
 
 /// Logs a warning to `tracing`, or to standard error if the program has no subscriber.
 pub(crate) fn always(message: &str, key: &str, reason: &dyn Display) {

@@ -25,6 +25,7 @@ use crate::{
 /// How long `close` tries to cancel a claim without a minimum. Most such claims only waited, and a grant
 /// would end with its lease.
 const CLOSE_CANCEL_TIME: Duration = Duration::from_secs(1);
+const GIVEN_UP: &str = "release failed, so the key may stay locked until its lease ends";
 
 impl TicketBroker {
     /// Releases the lock `key` that was granted with `token`, also by another process. This takes at
@@ -213,7 +214,9 @@ impl TicketBroker {
             let too_late = |_| Error::new(ErrorKind::Timeout, "the request could not be sent in time");
             timeout_at(deadline, sleep(pause)).await.map_err(too_late)?;
         }
+        let in_queue = (!action.is_renewal()).then(|| self.cluster().release_queue.join());
         let place = Some(place(places, deadline).await?);
+        drop(in_queue);
         let session = self.cluster().session(deadline, false).await?;
         let (answer, answered) = oneshot::channel();
         let (key, id) = (key.clone(), self.next_id()?);
@@ -227,9 +230,7 @@ impl TicketBroker {
         let places = if matches!(action, Action::Cancel(_)) { &self.0.cancels } else { &self.0.later };
         match places.clone().try_acquire_owned() {
             Ok(place) => self.release_with(place, key, action, within),
-            Err(_) => {
-                tracing::warn!(key = &*key, "too many pending releases; the key stays locked until its lease ends")
-            }
+            Err(_) => self.0.given_up.warn(GIVEN_UP, &key, &"too many releases are pending"),
         }
     }
 
@@ -252,7 +253,8 @@ impl TicketBroker {
             match err.kind() {
                 ErrorKind::NotCurrent => {}
                 ErrorKind::NoCooldown => log::always("job may run again", &key, &err),
-                _ => tracing::warn!(error = %err, "the key may stay locked until its lease ends"),
+                _ if broker.cluster().is_closing() => tracing::warn!(error = %err, "{GIVEN_UP}"), // `close` fails too
+                _ => broker.0.given_up.warn(GIVEN_UP, &key, &err),
             }
         });
     }

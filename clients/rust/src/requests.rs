@@ -14,6 +14,7 @@ use tokio::{
 
 use crate::{
     Blocker, Error, ErrorKind, Holders, Pause, Stop, Token,
+    backlog::Backlog,
     claim::Claim,
     clock::Moment,
     connect::closed_by_server,
@@ -55,6 +56,7 @@ pub(crate) struct State {
     pub acquires: HashMap<u64, Acquire>,
     pub queue: VecDeque<u64>,
     pub cancels: Vec<u64>,
+    pub backlog: Backlog,
     /// Releases and renewals, in the order in which they will be sent or were sent.
     pub unsent: VecDeque<Change>,
     pub sent: VecDeque<Change>,
@@ -169,6 +171,8 @@ pub(crate) struct Acquire {
     pub attempt: u64,
     /// A `Q` has arrived.
     pub queued: bool,
+    /// The session's backlog counts it.
+    pub in_backlog: bool,
     /// `None` once the claim has moved to another session.
     pub caller: Option<Caller>,
     pub sent: Option<Moment>,
@@ -180,7 +184,7 @@ impl Acquire {
         self.attempt > 0
     }
 
-    fn may_have_queued(&self) -> bool {
+    pub fn may_have_queued(&self) -> bool {
         self.queued || !self.immediate && !self.is_claimed()
     }
 }
@@ -223,6 +227,8 @@ pub(crate) enum Failed {
     Rejected(Error),
     /// Certainly not sent, or without effect. It can be sent again.
     Unsent,
+    /// Not sent, because the server is overloaded, and its answer would have come too late.
+    HeldBack,
     /// The session ended before the answer.
     Lost(Error),
 }
@@ -386,6 +392,7 @@ impl State {
             acquires: HashMap::new(),
             queue: VecDeque::new(),
             cancels: Vec::new(),
+            backlog: Backlog::default(),
             unsent: VecDeque::new(),
             sent: VecDeque::new(),
             unsent_observes: VecDeque::new(),
@@ -481,13 +488,36 @@ impl State {
             let why = "the server is too old for this client; upgrade it";
             return Err(Error::new(ErrorKind::Config, why).mismatched());
         }
-        self.probe.key = None;
+        self.probe.key = self.note_queued();
         self.probe.floor = self.probe.sent.take();
         self.server.known = true;
         Ok(())
     }
 
+    /// Takes a probe's answer, before the probe's floor moves. An acquire without a claim gets no `Q`, so it counts as
+    /// queued once two probes have passed it. The first may pass it while it waits for the next commit.
+    /// Returns the key for the second probe, if that can't wait.
+    fn note_queued(&mut self) -> Option<Arc<str>> {
+        let (now, mut next_key) = (Instant::now(), None);
+        for call in self.acquires.values_mut().filter(|call| call.in_backlog && call.may_have_queued()) {
+            let was_passed_by = |probe: Option<Moment>| call.sent.zip(probe).is_some_and(|(a, b)| a.timer < b.timer);
+            if was_passed_by(self.probe.floor) {
+                call.in_backlog = false;
+                self.backlog.count_answer(true, now);
+            } else if was_passed_by(self.probe.sent) && self.backlog.needs_probe(now) {
+                next_key = Some(call.key.clone());
+            }
+        }
+        next_key
+    }
+
     fn take_for_acquire(&mut self, reply: &Reply<'_>, events: &mut Vec<Event>) -> Result<(), Error> {
+        if let Some(call) = self.acquires.get_mut(&reply.owner)
+            && let Some(sent) = call.sent
+            && mem::take(&mut call.in_backlog)
+        {
+            self.backlog.note_answer(call.may_have_queued(), sent.timer, call.deadline, Instant::now());
+        }
         let call = self.acquires.get(&reply.owner).filter(|call| reply.op == b'F' || *call.key == *reply.text);
         let Some(call @ &Acquire { sent: Some(sent), .. }) = call else {
             events.extend(self.stray(reply));

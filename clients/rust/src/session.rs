@@ -43,6 +43,8 @@ pub(crate) trait Router {
     fn name(&self) -> &str;
     /// What the client has learned about slow answers.
     fn patience(&self) -> &Patience;
+    /// Reports whether many releases wait for a place.
+    fn are_releases_behind(&self) -> bool;
     /// Reports whether any session serves.
     fn is_serving(&self) -> bool;
     /// Sends no more requests to a session that ends.
@@ -321,7 +323,7 @@ impl Session {
                 () = self.wake.notified(), if !writing => {
                     yield_now().await; // other callers are about to send too: one write for all
                     write_began = Instant::now();
-                    let answers = self.state().fill(output.get_mut());
+                    let answers = self.state().fill(output.get_mut(), router.are_releases_behind());
                     answers.into_iter().for_each(Answer::deliver);
                     if output.get_ref().len() >= MAX_WRITE {
                         self.wake.notify_one();
@@ -366,7 +368,9 @@ impl Session {
             }
         }
         input.drain(..used);
-        if state.server.known && !known {
+        let may_have_yielded = !state.queue.is_empty(); // to releases
+        let has_unsent_probe = state.probe.key.is_some() && state.probe.sent.is_none();
+        if state.server.known && (!known || may_have_yielded || has_unsent_probe) {
             self.wake.notify_one();
         }
         if state.server.is_identified() && !extended {

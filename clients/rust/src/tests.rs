@@ -22,6 +22,7 @@ mod mismatch;
 mod mistakes;
 mod observers;
 mod outcomes;
+mod overload;
 mod parent;
 mod routes;
 mod scheduler;
@@ -66,6 +67,7 @@ fn modules_import_only_those_before_them() {
         "claim",
         "places",
         "patience",
+        "backlog",
         "loss",
         "work_end",
         "requests",

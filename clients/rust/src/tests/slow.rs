@@ -10,7 +10,7 @@ use tokio::{
 use super::lab::{Asked, HERE, Net, Node, Peer, acquire, millis, secs, settle, start};
 use crate::{Error, Lock, Ticket, TicketBroker, Token, identity::Identity};
 
-const OURS: Option<Identity> = Some(Identity { origin: 1, life: 1, generation: 1 });
+pub(super) const OURS: Option<Identity> = Some(Identity { origin: 1, life: 1, generation: 1 });
 const RESTORED: Option<Identity> = Some(Identity { origin: 1, life: 2, generation: 2 });
 /// The ready frames of a leader that is dialed directly, and of one behind a load balancer.
 const LEADERS: [&str; 2] = ["Lnode-1:5225\n", "Lhidden:1\n"];
@@ -71,7 +71,7 @@ async fn two_thousand_holds_keep_their_locks_while_each_answer_takes_two_syncs_o
 }
 
 /// A broker whose leader is `a:1`, and the follower `b:1`.
-async fn two_nodes() -> (TicketBroker, Peer, Peer) {
+pub(super) async fn two_nodes() -> (TicketBroker, Peer, Peer) {
     let net = Net::default();
     let (mut a, mut b) = (net.node("a:1"), net.node("b:1"));
     let broker = net.builder(&["a:1", "b:1"]).connect().unwrap();
@@ -81,7 +81,7 @@ async fn two_nodes() -> (TicketBroker, Peer, Peer) {
     (broker, old, next)
 }
 
-async fn take_over(next: &mut Peer, identity: Option<Identity>) {
+pub(super) async fn take_over(next: &mut Peer, identity: Option<Identity>) {
     next.announce(true, identity).await;
     next.raw(b"Lb:1\n").await;
 }

@@ -17,20 +17,24 @@ use tracing_subscriber::{
 use super::lab::{HERE, Net, secs, settle, start};
 use crate::testing;
 
-/// The fields of each warning about a wait.
-#[derive(Clone, Default)]
-struct Log(Arc<Mutex<Vec<String>>>);
+/// The fields of each warning with one message.
+#[derive(Clone)]
+pub(super) struct Log(Arc<Mutex<Vec<String>>>, &'static str);
 
 impl Log {
     fn of_this_thread() -> (Self, DefaultGuard) {
+        Self::of_message("still waiting for the lock")
+    }
+
+    pub fn of_message(message: &'static str) -> (Self, DefaultGuard) {
         // While only one subscriber exists, `tracing` lets a thread without it turn an event off for all threads.
         static SECOND: LazyLock<Dispatch> = LazyLock::new(|| Dispatch::new(registry()));
         LazyLock::force(&SECOND);
-        let log = Self::default();
+        let log = Self(Arc::default(), message);
         (log.clone(), tracing::subscriber::set_default(registry().with(log)))
     }
 
-    fn lines(&self) -> Vec<String> {
+    pub fn lines(&self) -> Vec<String> {
         self.0.lock().unwrap().clone()
     }
 }
@@ -39,7 +43,7 @@ impl<S: Subscriber> Layer<S> for Log {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         let mut fields = Vec::new();
         event.record(&mut |field: &Field, value: &dyn Debug| fields.push(format!("{field}={value:?}")));
-        if *event.metadata().level() == Level::WARN && fields[0] == "message=still waiting for the lock" {
+        if *event.metadata().level() == Level::WARN && fields[0] == format!("message={}", self.1) {
             self.0.lock().unwrap().push(fields[1..].join(" "));
         }
     }
