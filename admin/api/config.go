@@ -40,6 +40,7 @@ type Locks interface {
 	Key(key string) service.Key
 	Queue(key string, skip, most int) (list []service.Waiter, total int)
 	Longest(most int) []service.LongWait
+	WaitGraph(atLeast time.Duration) *service.WaitGraph
 	WaitsOf(matches func(lock.Holder) bool, most int) []service.LongWait
 	LongestHeld(most int) []service.Key
 	Stats() service.Stats

@@ -25,10 +25,10 @@ func (a *problemSources) newJudge() *judge.Judge {
 	sources := &listing.Sources{
 		Store:   a.Problems,
 		History: a.Memory.History, Past: a.collectPast, Wildcards: a.Requests.Wildcards, Holdings: a.reader.holdingsOf,
-		Oldest:   func() []service.Key { return a.Locks.LongestHeld(maxOldestHolds) },
-		Grants:   func(key string) []service.Key { return a.reader.grantsOf(new(a.Locks.Key(key)), 0) },
-		Waits:    func() []service.LongWait { return a.reader.longestWaits(maxExamined) },
-		WasStuck: func(token uint64) bool { return !a.Stuck.Report().WasStuck[token].IsZero() },
+		Oldest: func() []service.Key { return a.Locks.LongestHeld(maxOldestHolds) },
+		Grants: func(key string) []service.Key { return a.reader.grantsOf(new(a.Locks.Key(key)), 0) },
+		Waits:  func() []service.LongWait { return a.reader.longestWaits(maxExamined) },
+		Stuck:  a.Stuck.Report,
 		HasOutput: func(key string, token uint64) bool {
 			run, _ := a.Runs.Find(key, token)
 			return len(run.Output) > 0

@@ -72,13 +72,13 @@ groups:
           runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingdeadlock
 
       - alert: TicketingLockStuck
-        # The server counts a lock only after 3 minutes of timeouts, so the alert needs no "for".
+        # The server counts a lock only after 3 minutes, so the alert needs no "for".
         expr: job_prefix:ticketing_namespace_stuck_locks:held
         labels:
           severity: warning
         annotations:
           summary: "A lock on {{ $labels.job }} is stuck{{ if ne $labels.prefix `*` }} in {{ $labels.prefix }}{{ end }}"
-          description: "For at least 3 minutes, one holder has been making other requests time out. Stuck locks: {{ $value }}. To see the key and the holder, open the console's Overview, or run: ticketing status"
+          description: "For at least 3 minutes, one holder has been making other requests time out, or may be in a deadlock. Stuck locks: {{ $value }}. To see the key and the holder, open the console's Overview, or run: ticketing status"
           runbook: /manual/RUNBOOK#ticketinglockstuck in the console, or monitoring/RUNBOOK.md in the bundle
           runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglockstuck
 

@@ -25,13 +25,13 @@ tests:
           - exp_labels: {severity: warning, job: ticketing, prefix: "*"}
             exp_annotations:
               summary: "A lock on ticketing is stuck"
-              description: "For at least 3 minutes, one holder has been making other requests time out. Stuck locks: 1. To see the key and the holder, open the console's Overview, or run: ticketing status"
+              description: "For at least 3 minutes, one holder has been making other requests time out, or may be in a deadlock. Stuck locks: 1. To see the key and the holder, open the console's Overview, or run: ticketing status"
               runbook: /manual/RUNBOOK#ticketinglockstuck in the console, or monitoring/RUNBOOK.md in the bundle
               runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglockstuck
           - exp_labels: {severity: warning, job: ticketing, prefix: "order:*"}
             exp_annotations:
               summary: "A lock on ticketing is stuck in order:*"
-              description: "For at least 3 minutes, one holder has been making other requests time out. Stuck locks: 2. To see the key and the holder, open the console's Overview, or run: ticketing status"
+              description: "For at least 3 minutes, one holder has been making other requests time out, or may be in a deadlock. Stuck locks: 2. To see the key and the holder, open the console's Overview, or run: ticketing status"
               runbook: /manual/RUNBOOK#ticketinglockstuck in the console, or monitoring/RUNBOOK.md in the bundle
               runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglockstuck
       - eval_time: 15m

@@ -136,6 +136,10 @@ func (c *comparison) explainBlockers(blockers blame, harms, sample []*Harm) Caus
 		return changed
 	}
 	cause := c.explainLoad(&b, harms)
+	isBehindStuck := func(w *Harm) bool { return w.Behind.WasStuck }
+	if (cause.Kind == ShortLimit || cause.Kind == "") && shareOf(sample, isBehindStuck) >= most {
+		return c.longHolds(blockers, &b)
+	}
 	if cause.Holds > 0 && cause.Program == "" { // unrelated programs have each had slow holds
 		if worst := mainValue(blockers, byProgram, 0); worst != "" {
 			return c.explainBlockers(having(blockers, byProgram, worst), harms, sample)
@@ -150,19 +154,23 @@ func (c *comparison) stuckHolds(blockers blame, b *blocking) (cause Cause, isFou
 	stuck := where(sorted[:min(int64(len(sorted)), blockers.slots())], func(h *Hold) bool {
 		return h.Length() >= second && grownFactor*h.Weight >= sorted[0].Weight
 	})
-	length := median(stuck, lengthOf)
-	isOrdinaryLoad := len(stuck) > 1 && length < grownFactor*b.usual
+	isOrdinaryLoad := len(stuck) > 1 && median(stuck, lengthOf) < grownFactor*b.usual
 	if weightOf(stuck) < most*weightOf(blockers) || isOrdinaryLoad {
 		return cause, false
 	}
-	cause = Cause{Kind: LongHold, Culprit: c.culpritOf(callsOf(stuck)), Measure: HoldTime, Since: spanOf(stuck).From}
-	cause.Is, cause.Was, cause.Rollout = float64(length), float64(b.usual), 0 // so few holds don't show a version
+	return c.longHolds(stuck, b), true
+}
+
+// longHolds blames some holds for their length.
+func (c *comparison) longHolds(stuck blame, b *blocking) Cause {
+	cause := Cause{Kind: LongHold, Culprit: c.culpritOf(callsOf(stuck)), Measure: HoldTime, Since: spanOf(stuck).From}
+	cause.Is, cause.Was, cause.Rollout = float64(median(stuck, lengthOf)), float64(b.usual), 0 // too few show no version
 	if len(stuck) == 1 {
 		cause.Token = stuck[0].Token
 	} else {
 		cause.Holds = int64(len(where(stuck, func(h *Hold) bool { return cause.Program == "" || cause.blames(h) })))
 	}
-	return cause, true
+	return cause
 }
 
 // explainLoad explains waiting that is spread over many holds. It grows with the hold time and the number of requests,

@@ -16,12 +16,8 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/outcome"
 )
 
-const (
-	// lookPause is how often the leader examines the holds that have caused timeouts.
-	lookPause = time.Second
-	// maxSearches is for how many holds one look reads the key's past.
-	maxSearches = 16
-)
+// lookPause is how often the leader examines the holds that are in the way.
+const lookPause = time.Second
 
 // Detector counts the timeouts behind each hold, and judges them once a second. It is safe for concurrent use.
 type Detector struct {
@@ -94,13 +90,17 @@ type leadership struct {
 
 	inherited   tally // see inherit.go
 	inheritedAt time.Time
-	regulars    map[hold]map[string]bool // by client: whether it is a regular user of the key
-	searches    int                      // in the current look
+	regulars    map[hold]regulars
+	searches    int                        // in the current look
+	patterns    map[string]map[string]bool // the results of regularsOfPattern in the current look
+	cycles      map[hold]sighting          // by their first step
 	last        Report
 }
 
 func (d *Detector) newLeadership(locks *service.Service) *leadership {
-	return &leadership{Detector: d, locks: locks, since: time.Now(), regulars: map[hold]map[string]bool{}}
+	return &leadership{
+		Detector: d, locks: locks, since: time.Now(), regulars: map[hold]regulars{}, cycles: map[hold]sighting{},
+	}
 }
 
 func (l *leadership) look(now time.Time) (r Report, serves bool) {
@@ -113,39 +113,63 @@ func (l *leadership) look(now time.Time) (r Report, serves bool) {
 	l.mu.Lock()
 	l.tally.copyTo(suspects)
 	l.mu.Unlock()
-	grants := l.grantsOf(slices.Collect(maps.Keys(suspects)))
+	graph := l.locks.WaitGraph(minHold)
+	grants := l.grantsOf(slices.AppendSeq(l.noteCycles(graph, now), maps.Keys(suspects)))
 	if !l.locks.Serves() { // so the holds only seem to have ended
 		return Report{}, false
 	}
 
-	l.searches = 0
+	l.searches, l.patterns = 0, map[string]map[string]bool{}
 	for h, s := range suspects {
 		grant, isHeld := grants[h]
 		if !isHeld || s.isForgotten(now) {
 			l.forget(h)
 			continue
 		}
-		if found, isStuck := l.judge(grant, s, now); isStuck {
+		if found, isListed := l.judge(grant, s, now); isListed {
 			r.Locks = append(r.Locks, found)
 		}
 	}
-	r.WasStuck = stuckLately(l.last.WasStuck, r.Locks, now)
+	for _, s := range l.cycles {
+		r.Locks = append(r.Locks, s.locks(grants)...)
+	}
+	r.Locks = append(r.Locks, awaitedReservations(graph, now)...)
+	r.remember(&l.last, now)
 	r.Locks = firstOfEachKey(r.Locks)
 	l.dateAlerts(r.Locks, now)
 	l.last = r
 	return r, true
 }
 
-// stuckLately returns the next Report.WasStuck.
-func stuckLately(earlier map[uint64]time.Time, locks []Lock, now time.Time) map[uint64]time.Time {
+// awaitedReservations returns a Lock for each reservation that a request is waiting for.
+func awaitedReservations(graph *service.WaitGraph, now time.Time) (list []Lock) {
+	for _, k := range graph.Keys {
+		if k.Reserved {
+			programs := []string{grouping.ProgramOf(k.First.Holder)}
+			list = append(list, Lock{Grant: k.Key, First: now.Add(-k.First.Waited), Programs: programs, MayBeMeant: true})
+		}
+	}
+	return list
+}
+
+// remember sets WasStuck and WasReserved.
+func (r *Report) remember(last *Report, now time.Time) {
+	r.WasStuck, r.WasReserved = stillKnown(last.WasStuck, now), stillKnown(last.WasReserved, now)
+	for _, l := range r.Locks {
+		if l.Grant.Reserved {
+			r.WasReserved[l.Grant.Token] = now
+		} else {
+			r.WasStuck[l.Grant.Token] = now
+		}
+	}
+}
+
+func stillKnown(earlier map[uint64]time.Time, now time.Time) map[uint64]time.Time {
 	tokens := map[uint64]time.Time{}
 	for token, at := range earlier {
 		if now.Sub(at) < memory && len(tokens) < maxHolds {
 			tokens[token] = at
 		}
-	}
-	for _, l := range locks {
-		tokens[l.Grant.Token] = now
 	}
 	return tokens
 }
@@ -206,60 +230,54 @@ func (l *leadership) forget(h hold) {
 	l.tally.forget(h)
 }
 
-// judge decides whether a hold that has caused timeouts makes its lock stuck.
-func (l *leadership) judge(grant service.Key, s suspect, now time.Time) (found Lock, isStuck bool) {
-	if grant.HeldFor < minHold || grant.Reserved {
+// judge decides whether the timeouts behind a hold are worth a row, and whether they may alert.
+func (l *leadership) judge(grant service.Key, s suspect, now time.Time) (found Lock, isListed bool) {
+	all := slices.Concat(s.others, s.copies)
+	heldSince := now.Add(-grant.HeldFor)
+	found = Lock{Grant: grant, AtLeast: heldSince.Before(l.since) || len(s.copies) >= maxClients, MayBeMeant: true}
+	if grant.Reserved {
+		return found.with(all), sumOf(all).goesOn(now)
+	}
+	if grant.HeldFor < minHold || !sumOf(all).isLasting(now) {
 		return found, false
 	}
-	heldSince := now.Add(-grant.HeldFor)
-	counted := slices.Concat(s.others, l.regularsAmong(s.copies, hold{grant.Key, grant.Token}, heldSince))
-	var all series
+
+	counted := slices.Concat(s.others, l.regularsAmong(s.copies, hold{grant.Key, grant.Token}, heldSince, now))
+	sum := sumOf(counted)
+	if !sum.isLasting(now) {
+		return found.with(all), true
+	}
+	found.MayBeMeant, found.AtLeast = false, found.AtLeast || len(counted) < len(all)
+	if sum.last.Sub(sum.first) >= alertTime {
+		found.AlertsSince = sum.first.Add(alertTime)
+	}
+	return found.with(counted), true
+}
+
+// with returns the lock with the timeouts of some clients.
+func (l Lock) with(victims []victim) Lock {
 	byProgram := map[string]int{}
-	for _, v := range counted {
-		all.add(v.series)
+	for _, v := range victims {
 		byProgram[grouping.Program(v.client)] += v.count
 	}
-	if all.count < minTimeouts || !all.goesOn(now) {
-		return found, false
-	}
-
 	mostAffected := func(a, b string) int { return cmp.Or(byProgram[b]-byProgram[a], cmp.Compare(a, b)) }
-	hasAllCopies := len(counted) == len(s.others)+len(s.copies) && len(s.copies) < maxClients
-	found = Lock{
-		Grant: grant, Timeouts: all.count, HasCancels: all.hasCancels, First: all.first,
-		AtLeast:  heldSince.Before(l.since) || !hasAllCopies,
-		Programs: slices.SortedFunc(maps.Keys(byProgram), mostAffected),
-	}
-	if all.last.Sub(all.first) >= alertTime {
-		found.AlertsSince = all.first.Add(alertTime)
-	}
-	return found, true
+	l.Programs = slices.SortedFunc(maps.Keys(byProgram), mostAffected)
+	sum := sumOf(victims)
+	l.Timeouts, l.HasCancels, l.First = sum.count, sum.hasCancels, sum.first
+	return l
 }
 
-// regularsAmong returns the clients that regularly got a key before a hold. Beyond maxSearches, a later look decides
-// about new clients.
-func (l *leadership) regularsAmong(copies []victim, h hold, heldSince time.Time) []victim {
-	isNew := func(v victim) bool {
-		_, isKnown := l.regulars[h][v.client]
-		return !isKnown
+// byGravity puts cycles first, then alerts, and last what may be meant. Among equals, the oldest comes first.
+func byGravity(a, b Lock) int {
+	rank := func(l *Lock) int {
+		return slices.Index([]bool{l.Cycle != nil, l.Alerts(), !l.MayBeMeant, true}, true)
 	}
-	if l.searches < maxSearches && slices.ContainsFunc(copies, isNew) {
-		l.searches++
-		past := l.history.HoldsBefore(h.key, h.token, heldSince.Add(-pastTime), pastHolds)
-		regulars := map[string]bool{}
-		for _, v := range copies {
-			regulars[v.client] = regulars[v.client] || l.regulars[h][v.client] || v.isRegular(past, heldSince)
-		}
-		l.regulars[h] = regulars
-	}
-	return slices.DeleteFunc(slices.Clone(copies), func(v victim) bool { return !l.regulars[h][v.client] })
+	return cmp.Or(rank(&a)-rank(&b), a.First.Compare(b.First), cmp.Compare(a.Grant.Token, b.Grant.Token))
 }
 
-// firstOfEachKey sorts the locks. Of a key with several holders, it keeps the one whose timeouts began first.
+// firstOfEachKey sorts the locks, and keeps the gravest one of each key.
 func firstOfEachKey(locks []Lock) (list []Lock) {
-	slices.SortFunc(locks, func(a, b Lock) int {
-		return cmp.Or(a.First.Compare(b.First), cmp.Compare(a.Grant.Token, b.Grant.Token))
-	})
+	slices.SortFunc(locks, byGravity)
 	isListed := map[string]bool{}
 	for _, l := range locks {
 		if !isListed[l.Grant.Key] {

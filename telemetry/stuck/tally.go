@@ -58,7 +58,16 @@ func (s *series) add(more series) {
 
 // goesOn reports whether further timeouts are to be expected. A program that seldom needs the lock gets more time, so
 // that its alert doesn't come and go.
-func (s *series) goesOn(now time.Time) bool { return now.Sub(s.last) < max(minQuiet, 2*s.longestPause) }
+func (s series) goesOn(now time.Time) bool { return now.Sub(s.last) < max(minQuiet, 2*s.longestPause) }
+
+func (s series) isLasting(now time.Time) bool { return s.count >= minTimeouts && s.goesOn(now) }
+
+func sumOf(victims []victim) (sum series) {
+	for _, v := range victims {
+		sum.add(v.series)
+	}
+	return sum
+}
 
 // victim has the timeouts of one client behind one hold.
 type victim struct {

@@ -41,10 +41,7 @@ func TestStandbysDisplaceNoOtherProgram(t *testing.T) {
 		}
 	}
 
-	var counted series
-	for _, v := range all.others[hold{"k", 0}] {
-		counted.add(v.series)
-	}
+	counted := sumOf(all.others[hold{"k", 0}])
 	if len(all.copies) != maxHolds || len(all.copies[hold{"k", 0}]) != maxClients || counted.count != 2*maxClients {
 		t.Errorf("got %d holds with standbys, and %d timeouts of the other program", len(all.copies), counted.count)
 	}

@@ -44,10 +44,13 @@ const shortLimit = 900
 
 func (e *Evidence) addWait(in *problems.Input, h problems.Harm, symptom problems.Symptom, count int) {
 	h.Symptom, h.Weight, h.MayBeRoutine = symptom, float64(count), h.Length() < problems.LongWait
+	stuck := e.Stuck()
+	_, h.Behind.WasStuck = stuck.WasStuck[h.Behind.Token]
+	_, wasReserved := stuck.WasReserved[h.Behind.Token] // which is meant to keep others out
 	if symptom == problems.Timeout {
-		h.MayBeRoutine = cmp.Or(h.Known.WaitLimit, h.Length()) < shortLimit && !e.WasStuck(h.Behind.Token)
+		h.MayBeRoutine = cmp.Or(h.Known.WaitLimit, h.Length()) < shortLimit && !h.Behind.WasStuck
 	}
-	if count > 0 {
+	if count > 0 && !wasReserved {
 		in.Harms = append(in.Harms, &h)
 	}
 }

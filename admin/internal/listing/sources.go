@@ -8,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
+	"github.com/ticketing-io/ticketing/telemetry/stuck"
 )
 
 // Sources are what a judgment and a Listing read.
@@ -17,7 +18,7 @@ type Sources struct {
 	Past      func(from, to units.Millis) *Past
 	Wildcards func(from, to time.Time) grouping.Wildcards
 	HasOutput func(key string, token uint64) bool // of a run
-	WasStuck  func(token uint64) bool             // whether a hold has lately made its lock stuck
+	Stuck     func() stuck.Report
 
 	// These describe the present. Each returns a limited list.
 	Oldest   func() []service.Key

@@ -162,7 +162,7 @@ func playElection(t *testing.T, s *stage, wait time.Duration, changeServer func(
 	lead := func(term time.Duration) *grant {
 		g := <-leaders
 		s.sleep(term)
-		if got := s.stuckLocks().Locks; len(got) > 0 {
+		if got := s.stuckLocks().Locks; len(got) > 0 && !got[0].MayBeMeant {
 			t.Fatalf("got %+v", got)
 		}
 		return g

@@ -139,7 +139,7 @@ var needs = map[string]string{
 	"clients/rust":           "cargo",
 	commands + "crontabcmd":  "root, cron, libfaketime",
 	commands + "deploycmd":   "root, ip, cron, libfaketime, systemd-sysusers, mkfs.ext4, curl, openssl, prometheus, the git history",
-	commands + "runcmd":      "root, flock, unshare, ip, the git history",
+	commands + "runcmd":      "root, flock, unshare, ip, python3, the git history",
 	commands + "servecmd":    "root, mkfs.ext4, filefrag, unshare",
 	"core/node":              "python3-venv",
 	"dashboards":             "prometheus, npm",
