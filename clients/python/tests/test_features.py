@@ -10,7 +10,7 @@ from datetime import datetime, timedelta, timezone
 from importlib.metadata import version
 
 import pytest
-from conftest import TIMEOUT, eventually, fails, post, refuse
+from conftest import TIMEOUT, eventually, fails, has_no_threads, post, refuse
 from opentelemetry import trace
 
 import ticketing_locks as tl
@@ -93,6 +93,41 @@ def test_an_async_observer_can_be_cancelled(proxy, locks, key):
         await asyncio.wait([task])
 
     asyncio.run(main())  # the proxy checks that no thread stays
+
+
+def test_async_observers_keep_their_connections_and_threads(proxy, server, key, monkeypatch):
+    monkeypatch.setattr(tl._fetcher, "LINGER", TIMEOUT)
+    count, threads = 3 * tl._nodes.MAX_UNATTENDED, set()
+    all_connected = threading.Barrier(count, timeout=TIMEOUT)
+
+    async def main():
+        observers = [aiter(proxy.locks.observe(key)) for _ in range(count)]
+        proxy.always["holders"] = lambda send: (all_connected.wait(), send())[1]
+        for holders in range(3):
+            states = await asyncio.gather(*map(anext, observers))
+            assert {state.count for state in states} == {holders}
+            threads.update(thread for thread in threading.enumerate() if key in thread.name)
+            proxy.always.clear()
+            post(server, "acquire", key=key, shared=True, lease="250s")
+        await asyncio.gather(*(observer.aclose() for observer in observers))
+
+    earlier = tl._nodes.pools.get().observers.copy()
+    asyncio.run(main())
+    assert len(proxy.connections) == len(threads) == count
+    eventually(lambda: tl._nodes.pools.get().observers <= earlier)
+
+
+def test_the_thread_of_an_abandoned_observer_ends(proxy, key, monkeypatch):
+    monkeypatch.setattr(tl._fetcher, "LINGER", 0)
+
+    async def main():
+        states = aiter(proxy.locks.observe(key))
+        assert (await anext(states)).count == 0
+        await asyncio.to_thread(eventually, has_no_threads)
+        async with proxy.locks.hold(key):
+            assert (await anext(states)).count == 1
+
+    asyncio.run(main())
 
 
 def test_a_schedule_succeeds_once_per_tick(proxy, key, caplog):

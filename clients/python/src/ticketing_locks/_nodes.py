@@ -3,7 +3,8 @@
 import math
 import os
 import weakref
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from urllib.parse import SplitResult, urlsplit
 
 from ._http import Connection
@@ -17,7 +18,7 @@ JUST_USED = 0.005  # a connection that has answered this recently counts as open
 
 # Idle connections to each node.
 MAX_IDLE = 1024  # while a keeper stays, which closes them later
-MAX_UNATTENDED = 8  # otherwise
+MAX_UNATTENDED = 8  # otherwise; both limits grow by one for each observer
 
 
 class Node:
@@ -131,10 +132,21 @@ class Pools:
     def __init__(self) -> None:
         self.nodes: set[weakref.ref[Node]] = set()  # a WeakSet can't be copied while other threads add to it
         self.keepers: set[object] = set()  # those that stay
+        self.observers: set[object] = set()  # each needs a connection again after it has passed on a change
 
     @property
     def limit(self) -> int:
-        return MAX_IDLE if self.keepers else MAX_UNATTENDED
+        return (MAX_IDLE if self.keepers else MAX_UNATTENDED) + len(self.observers)
+
+    @contextmanager
+    def room_for_observer(self) -> Iterator[None]:
+        observer = object()
+        try:
+            self.observers.add(observer)
+            yield
+        finally:
+            self.observers.discard(observer)
+            self.close_expired()
 
     def close_expired(self) -> None:
         for reference in self.nodes.copy():

@@ -1,19 +1,16 @@
 """Who holds a key: one look, or a stream of changes."""
 
-import asyncio
-import concurrent.futures
 import dataclasses
 import random
 import time
 from collections.abc import AsyncIterator, Iterator
-from contextvars import Context
 from dataclasses import dataclass
-from functools import partial
 from typing import Any
 
 from ._answer import TEMPORARY, Answer
 from ._errors import Rejected, Unavailable
-from ._threads import Thread
+from ._fetcher import Fetcher
+from ._nodes import pools
 from ._transport import ANSWER_TIMEOUT, Breaker, Request, Transport
 from ._values import millis, now
 
@@ -77,31 +74,19 @@ class Observer:
 
     async def __aiter__(self) -> AsyncIterator[Observation]:
         breaker = Breaker()
-        changes = self._changes(breaker)
-
-        def fetch(result: concurrent.futures.Future[Observation | None]) -> None:
-            if result.set_running_or_notify_cancel():
-                try:
-                    result.set_result(next(changes, None))
-                except Exception as error:
-                    result.set_exception(error)
-
+        fetcher = Fetcher(f"observe {self._key}", self._changes(breaker))
         try:
             while True:
-                # A thread of its own: a wait can be endless, and would block the event loop's pool.
-                result: concurrent.futures.Future[Observation | None] = concurrent.futures.Future()
-                Thread(f"observe {self._key}", partial(fetch, result)).start()
-                state = await Context().run(asyncio.wrap_future, result)  # no work that an enclosing hold awaits
-                assert state
-                yield state
+                yield await fetcher.fetch()
         finally:
             breaker.trip()
+            fetcher.close()
 
     def _changes(self, breaker: Breaker) -> Iterator[Observation]:
         key, poll = self._key, min(self._transport.config.poll, MAX_POLL)
         state, version = Observation((), 0), None
         wait = False  # only while the last request has shown the current state
-        with self._transport.request("holders", breaker) as request:
+        with pools.get().room_for_observer(), self._transport.request("holders", breaker) as request:
             while not breaker.tripped:
                 body = {"key": key, "version": version, "wait": millis(poll)} if wait else {"key": key}
                 answer = request.send(body, hold=poll if wait else 0)
