@@ -11,7 +11,7 @@ import pytest
 from conftest import TIMEOUT, Proxy, eventually, fails
 
 import ticketing_locks as tl
-from ticketing_locks import _claim, _driver, _lease, _turns
+from ticketing_locks import _claim, _congestion, _driver, _lease, _transport, _turns
 
 
 @pytest.fixture(autouse=True)
@@ -67,6 +67,67 @@ def test_a_call_in_line_ends_at_its_limit(
     suspend(1000)
     assert isinstance(call.exception(TIMEOUT), tl.Held | tl.Unavailable)
     await_line(1)
+
+
+@pytest.fixture
+def posted(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    """Return the keys of the acquires that callers try to send themselves."""
+
+    def post(request: _transport.Request, body: dict[str, Any], **times: float) -> None:
+        if "claim" in body:
+            keys.append(body["key"])
+        real(request, body, **times)
+
+    keys: list[str] = []
+    real = _transport.Request.post
+    monkeypatch.setattr(_transport.Request, "post", post)
+    monkeypatch.setattr(_driver, "MAX_UNATTENDED", TIMEOUT)
+    return keys
+
+
+@pytest.mark.parametrize("form", ["thread", "task"])
+def test_a_caller_sends_its_own_acquire_when_its_turn_comes(
+    locks: tl.Locks, key: str, other: Callable[[], object], crowd: ThreadPoolExecutor, posted: list[str], form: str
+) -> None:
+    call = crowd.submit(use, locks.hold(key, lease=250), form)
+    await_line(2)
+    other()
+    call.result(TIMEOUT)
+    assert posted == [key]
+
+
+@pytest.mark.parametrize("form", ["thread", "task"])
+def test_acquires_take_turns_while_releases_are_behind(
+    proxy: Proxy, key: str, posted: list[str], monkeypatch: pytest.MonkeyPatch, form: str
+) -> None:
+    monkeypatch.setattr(_congestion, "MANY", 1)
+    thaw, congestion = threading.Event(), proxy.locks._real.congestion
+    with ThreadPoolExecutor() as pool, ExitStack() as cleanup:
+        cleanup.callback(thaw.set)
+        proxy.once["release"] = lambda send: thaw.wait(TIMEOUT) and send()
+        calls = [pool.submit(use, proxy.locks.hold(key), form)]
+        eventually(congestion.is_on)
+        proxy.once["acquire"] = lambda send: thaw.wait(TIMEOUT) and send()
+        posted.clear()
+        for keys in [key + "a"], [key + "b", key + "c", key + "d"]:
+            calls.append(pool.submit(use, proxy.locks.hold(keys, lease=250), form))
+            eventually(lambda: posted)
+        await_line(2)
+        assert posted == [key + "a"]
+    assert not any(call.exception() for call in calls)
+    eventually(lambda: not (congestion.is_on() or _turns._lines.get().lines))
+
+
+def test_slow_answers_shorten_the_time_for_a_turn(proxy: Proxy, key: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_claim, "LATE_TURN", 1000)
+    monkeypatch.setattr(_claim, "SLOW_ANSWER", 1000)
+    proxy.always["acquire"] = lambda _: None
+    proxy.locks._real.latency = 500
+    with ThreadPoolExecutor() as pool, ExitStack() as cleanup:
+        cleanup.callback(proxy.always.clear)
+        pool.submit(proxy.locks.hold(key)(list))
+        eventually(lambda: proxy.requests)
+        assert fails(tl.Unavailable, proxy.locks.hold(key + "/short", wait=0.01)).code == "busy"
 
 
 def test_a_cancelled_call_leaves_the_line(locks: tl.Locks, key: str, crowd: ThreadPoolExecutor) -> None:

@@ -39,6 +39,9 @@ def test_a_holder_does_not_wait_for_the_threads_of_other_claims(suspend: Callabl
         def is_holding(self) -> bool:
             return self.name == "holder"
 
+        def is_freeing(self) -> bool:
+            return self.name == "release"
+
         def take_over(self) -> None:
             served.append(self.name)
             self.due = math.inf
@@ -46,9 +49,9 @@ def test_a_holder_does_not_wait_for_the_threads_of_other_claims(suspend: Callabl
 
     served: list[str] = []
     keeper = _keeper.Keeper()
-    keeper._charges = {Charge(name): None for name in ("first", "second", "third")}
+    keeper._charges = {Charge(name): None for name in ("first", "second", "third", "release")}
     keeper._look_after_charges()
     keeper._charges[Charge("holder")] = None
-    for _ in range(2):
+    for _ in range(3):
         keeper._look_after_charges()
-    assert served == ["first", "holder", "second", "third"]
+    assert served == ["release", "holder", "first", "second", "third"]

@@ -8,6 +8,7 @@ import threading
 import time
 import types
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -374,13 +375,26 @@ def test_a_timeout_keeps_the_connections_that_have_answered_meanwhile():
     node.close_idle(0, 0)
 
 
-def test_a_full_backlog_drops_its_oldest_cancel(monkeypatch):
+def test_a_full_backlog_drops_its_oldest_cancel_and_warns_once(monkeypatch, caplog):
     monkeypatch.setattr(_backlog, "MAX_BACKLOG", 2)
     backlog, delivered = _backlog.Backlog(), []
 
     def slow():
         for number in range(5):
-            backlog.deliver(lambda number=number: delivered.append(number))
+            backlog.deliver(f"k{number}", lambda number=number: delivered.append(number))
 
-    backlog.deliver(slow)
+    monkeypatch.setattr(_backlog, "WARNING_INTERVAL", TIMEOUT)
+    backlog.deliver("slow", slow)
     assert delivered == [3, 4]
+    assert caplog.text.count("given up freeing") == caplog.text.count("lock 'k0'") == 1
+
+
+@pytest.mark.parametrize("op", ["release", "cancel"])
+def test_giving_up_a_release_or_cancel_is_logged(proxy, key, monkeypatch, caplog, op):
+    monkeypatch.setattr(_claim, "RELEASE_RETRIES", 0)
+    proxy.always[op] = refuse(503, "no_leader")
+    if op == "cancel":
+        proxy.always["acquire"] = refuse(503, "unknown")
+    with suppress(tl.Unavailable), proxy.locks.hold(key, wait=0.001):
+        pass
+    eventually(lambda: f"lock '{key}' and perhaps others may stay locked" in caplog.text)

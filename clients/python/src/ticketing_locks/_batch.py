@@ -61,6 +61,7 @@ class Batch(Driver):
         self.is_ordered = op == "acquire" and not is_shared
         self._common: dict[str, Any] = {"name": name, "ordered": True} if self.is_ordered else {"name": name}
         self._start_line = Line(transport.config) if op == "acquire" else None
+        self._congestion = transport.congestion
         self._members: dict[str, Member] = {}  # by their keys
         self._entries: dict[Member, dict[str, Any]] | None = None  # once it takes no more members
         self._settled: asyncio.Event | None = None  # once a task drives it
@@ -75,6 +76,10 @@ class Batch(Driver):
         """Report whether a claim has become a member."""
         with self._mutex:
             return self.is_open() and self._members.setdefault(member.key, member) is member
+
+    def _end(self) -> None:
+        super()._end()
+        self._congestion.remove(self)
 
     # The callers.
 
@@ -128,6 +133,9 @@ class Batch(Driver):
     def is_holding(self) -> bool:
         return False
 
+    def is_freeing(self) -> bool:
+        return self._start_line is None
+
     def _keep_holding(self) -> bool:
         return False
 
@@ -177,6 +185,8 @@ class Batch(Driver):
     def _seal(self) -> dict[Member, dict[str, Any]]:
         if self._entries is None:
             self._entries = {member: entry for member in self._members.values() if (entry := member.entry(self))}
+            if not self.is_freeing():  # each release already counts
+                self._congestion.add(self, len(self._entries))
         return self._entries
 
     def _body(self) -> dict[str, Any]:

@@ -44,6 +44,7 @@ MAX_WAIT = 365 * DAY  # of one request
 TRY_TIMEOUT = 30  # for finding a server with wait=0
 HANDLE_TRY_TIMEOUT = 3  # the same for a handle
 LATE_TURN = 2.3  # how long after its wait a call can still get its turn; the rest of the grace is for the answer
+SLOW_ANSWER = 1  # the most by which slow answers shorten that time
 CALLBACK_WAIT = 1  # how long a release waits for the callbacks of on_end
 RELEASE_RETRIES = 300  # in the background, because leases don't expire while no node serves
 MAX_REPORT = 7 * DAY  # a success is repeated for longer, while it can keep other hosts from repeating the run
@@ -103,6 +104,7 @@ class Claim(Driver):
         self.was_queued = False  # a server has answered that the claim must wait
         self.is_granted_in_batch = False
         self.is_dropped = False  # its ordered batch has stopped at an earlier key, so it can only be cancelled
+        self.is_held_back = False  # the servers had fallen behind, so it needs all its turns before it sends anything
         self.release: Answer | None = None
         self._breaker = Breaker()  # of the acquire
         self._caller, self._transport, self._options = caller, caller.transport, caller.options
@@ -142,6 +144,7 @@ class Claim(Driver):
 
     def _end(self) -> None:
         super()._end()
+        self._transport.congestion.remove(self)
         if self._options.is_job:
             _exit.remove_duty(self.prepare_exit)
 
@@ -199,7 +202,8 @@ class Claim(Driver):
 
     def resume(self) -> None:
         """Send the first acquire, if the keeper has handed the claim back. That costs far less than a thread."""
-        if not self._acquiring.posted:
+        was_handed_back, self.is_handed_back = self.is_handed_back, False
+        if was_handed_back and not self._acquiring.posted:
             self._step(self._post_acquire)
 
     def leave_loop_line(self) -> None:
@@ -209,6 +213,8 @@ class Claim(Driver):
 
     def finish(self, collector: Collector | None) -> None:
         """Start the release or the cancel, after the lease has ended. The caller must then collect the answer."""
+        if self.running and not self._lease.inherited():
+            self._transport.congestion.add(self)
         self._step(partial(self._post_release, collector))
         if self._is_handed_over:
             self.abandon()
@@ -216,6 +222,7 @@ class Claim(Driver):
     def abandon(self) -> None:
         """Leave the release or the cancel to the thread, after the lease has ended. This never waits."""
         if self.running and not self._lease.inherited():
+            self._transport.congestion.add(self)
             self._breaker.trip()
             if batch := self._batch:
                 batch.abandon()
@@ -238,8 +245,13 @@ class Claim(Driver):
         if self.grant or self._batch:  # a thread may have acquired it since the caller last looked
             return True
         has_turn = self._key_line.join(self.hand_over)
+        self._resumes_at_turn = not has_turn
         cancels, _ = self._cancels
         if cancels or not has_turn:
+            return False
+        must_wait = not (self.is_held_back or self._is_later_key) and self._transport.congestion.is_on()
+        if must_wait:
+            self.is_held_back = self._is_crowded = self._resumes_at_turn = True
             return False
         if self._join_turn():
             return True
@@ -389,6 +401,9 @@ class Claim(Driver):
     def is_holding(self) -> bool:
         return self.grant is not None and not self._lease.ended
 
+    def is_freeing(self) -> bool:
+        return self._lease.ended or self.is_dropped
+
     def take_over(self) -> None:
         """If no renewer can start, as during the interpreter's exit, the keeper sends the renewals itself."""
         super().take_over()
@@ -434,19 +449,19 @@ class Claim(Driver):
             return False
         self._stuck_at = math.inf
         limit = self._caller.limit.seconds
-        has_turn = self._stand_in(self._key_line, limit)
+        has_key_turn = self._stand_in(self._key_line, limit)
         is_wait_over = self._lease.over() or self._waited() >= limit
-        if not (has_turn or is_wait_over):
+        if not (has_key_turn or is_wait_over):
             self.leave_loop_line()
             return True
 
-        limit = self._give_up_after() + LATE_TURN
+        limit = self._give_up_after() + LATE_TURN - min(2 * self._transport.latency, SLOW_ANSWER)
         has_turn = self._stand_in_loop_line(limit)
-        may_resume = has_turn and self._resumes_at_turn
-        self._resumes_at_turn = not has_turn
-        if has_turn and not may_resume:
+        resumes = has_key_turn and (self._resumes_at_turn or not has_turn)
+        if has_turn and (self.is_held_back or not resumes):
             self._is_in_start_line = True
             has_turn = self._stand_in_or_jump(self._start_line, limit)
+        self._resumes_at_turn = resumes and not has_turn
         self._is_crowded |= not has_turn
         self._caller.is_in_burst |= not has_turn
         is_too_late = self._is_crowded and self._waited() >= limit
@@ -454,7 +469,7 @@ class Claim(Driver):
             if not self._may_hold:  # otherwise, a batch has sent it
                 self._end_unsent()
             return False
-        if may_resume:
+        if resumes and has_turn:
             self._hand_back(until=min(self._caller.began + limit, self._caller.gives_up_at))
             return True
         return not has_turn
@@ -805,7 +820,13 @@ class Claim(Driver):
 
     def _release(self, grant: Grant) -> Answer:
         fields = self._release_fields(grant)
-        return self._deliver("release", fields, now() + self._release_time(grant), self._releasing)
+        answer = self._deliver("release", fields, now() + self._release_time(grant), self._releasing)
+        self._warn_if_undelivered(answer)
+        return answer
+
+    def _warn_if_undelivered(self, answer: Answer) -> None:
+        if answer.code in TEMPORARY and not self._lease.inherited():
+            self._transport.backlog().warn_of_giving_up(self.key, answer.message)
 
     def _release_time(self, grant: Grant) -> float:
         """Return how long a release is repeated: a success until its period and its cooldown are over."""
@@ -822,10 +843,11 @@ class Claim(Driver):
             return
 
         def go_on() -> None:
-            if now() < began + RELEASE_RETRIES:
-                self._deliver("cancel", fields, began + RELEASE_RETRIES)
+            deadline = began + RELEASE_RETRIES
+            last_answer = self._deliver("cancel", fields, deadline) if now() < deadline else answer
+            self._warn_if_undelivered(last_answer)
 
-        self._transport.backlog().deliver(go_on)
+        self._transport.backlog().deliver(self.key, go_on)
 
     def _deliver(self, op: str, fields: dict[str, Any], deadline: float, posted: Request | None = None) -> Answer:
         began, unanswered = now(), False

@@ -43,6 +43,7 @@ class Driver(ABC):
         self._awaited: Request | None = None  # the posted request whose answer the caller reads
         self._has_begun = self._has_ended = False
         self._is_handed_over = False  # the caller takes no more steps
+        self.is_handed_back = False  # the caller should take the step that had to wait for a turn
         self._lacks_thread = False
         self._is_driven = False  # a thread is in _run
         self._started: Thread | None = None  # the latest thread
@@ -56,6 +57,10 @@ class Driver(ABC):
     @abstractmethod
     def is_holding(self) -> bool:
         """Report whether the claim has a lock that needs renewals."""
+
+    @abstractmethod
+    def is_freeing(self) -> bool:
+        """Report whether it has a release or a cancel to send."""
 
     @abstractmethod
     def _keep_holding(self) -> bool:
@@ -233,7 +238,7 @@ class Driver(ABC):
         """Let the caller take steps again. Only `_line_up` may call this, for a claim that hasn't sent anything."""
         self._latest_start = latest_start(self._lease)
         self.due = min(self._latest_start, until)
-        self._is_handed_over = False
+        self._is_handed_over, self.is_handed_back = False, True
         self.wake_caller()
 
     def wake_caller(self) -> None:

@@ -51,6 +51,9 @@ class Postponed:
     def is_holding(self) -> bool:
         return False
 
+    def is_freeing(self) -> bool:
+        return True
+
     def take_over(self) -> None:
         is_due = self._condition()
         self.due = now() + (TICK if is_due else POLL)

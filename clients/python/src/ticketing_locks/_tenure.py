@@ -117,6 +117,8 @@ class Tenure:
                 with spare_thread(self.keys[0]):
                     for is_over, timeout in self._parts(condition):
                         self._wait(is_over, timeout, [self._current])
+                        if not condition():
+                            self._current.resume()
         assert self.lock
         return self.lock
 
@@ -148,14 +150,19 @@ class Tenure:
     def _parts(self, condition: Check) -> Iterator[tuple[Check, float]]:
         """Divide the wait for a condition into parts. Once the claim has a thread, the caller looks at it regularly."""
         claim = self._current
-        if self.parent_leases:
-            yield condition, min(self._began + NESTED_WAIT, self._deadline) - now()
-            if not condition():
-                self._check_parents()
+
+        def needs_caller() -> bool:
+            return condition() or claim.is_handed_back
+
+        nested_end = min(self._began + NESTED_WAIT, self._deadline)
+        while self.parent_leases and not condition() and now() < nested_end:
+            yield needs_caller, nested_end - now()
+        if self.parent_leases and not condition():
+            self._check_parents()
         yield lambda: condition() or not claim.awaits_thread, self._deadline - now()
         while not condition() and now() < self._deadline:
             claim.warn_if_stuck()
-            yield condition, min(STUCK_CHECK, self._deadline - now())
+            yield needs_caller, min(STUCK_CHECK, self._deadline - now())
 
     def _check_parents(self) -> None:
         """Raise Nested if a block that has started this task still holds one of the missing keys."""
@@ -198,7 +205,7 @@ class Tenure:
             claim = None
             for index, key in enumerate(keys):
                 asked_at = now()
-                may_batch = key not in ahead and index + 1 < len(keys) and (not claim or claim.is_granted_in_batch)
+                may_batch = key not in ahead and index + 1 < len(keys) and self._may_batch_after(claim)
                 if may_batch:
                     ahead = self._start_batch(caller, keys[index : index + MAX_ENTRIES], tokens)
                 claim = self._current = self._claim_for(caller, key, tokens, claim, ahead.get(key))
@@ -227,6 +234,12 @@ class Tenure:
                 raise failure
             self._claims, self._finished_claims, self.lease = [], 0, self._new_lease()
 
+    def _may_batch_after(self, previous: Claim | None) -> bool:
+        """While the servers are behind, a call's first key must stand in line, which a batch can't."""
+        if not previous:
+            return not self.transport.congestion.is_on()
+        return previous.is_granted_in_batch or previous.is_held_back
+
     def _start_batch(self, caller: Caller, keys: Sequence[str], tokens: list[int]) -> dict[str, Claim]:
         """Ask for keys in one request, up to the first for which another of this client's calls is already waiting."""
         keys = list(itertools.takewhile(lambda key: Line((self.transport.config, key)).is_empty(), keys))
@@ -248,6 +261,8 @@ class Tenure:
     ) -> Claim:
         """Return the claim that a batch has for a key, or else start a new one."""
         if batched and not batched.is_dropped:
+            if previous:
+                previous.leave_loop_line()
             return batched
         claim = Claim(caller, self.lease, key, tokens)
         self._claims.append(claim)

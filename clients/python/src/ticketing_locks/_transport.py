@@ -29,6 +29,7 @@ from ._answer import (
 from ._backlog import Backlog
 from ._batch_switch import BatchSwitch
 from ._config import Config, FromClientFile
+from ._congestion import Congestion
 from ._http import TIMED_OUT, Connection, Head, NotHTTP, Response, connect_once, header_lines, wait_readable
 from ._identity import NO_IDENTITY, Identity, Route, Sighting, parse_sighting
 from ._lateness import Lateness
@@ -81,6 +82,7 @@ class Transport:
         self.config = config
         self.latency = 0.0  # of the last answer that didn't wait for a lock
         self.lateness = Lateness()
+        self.congestion = Congestion()
         self.batch_switches = {"acquire": BatchSwitch(), "release": BatchSwitch()}
         self.headers = functools.lru_cache(MAX_HEADER_SETS)(_common_headers)
         self._refreshed_at = -math.inf
@@ -474,6 +476,7 @@ class Request:
             self._transport.latency = min(clock - attempt.sent, MAX_LATENCY)
         if answer.code not in NODE_FAILURES:
             self._transport.lateness.note(clock - attempt.sent - self._hold, clock)
+            self._transport.congestion.note_round_trip(clock - attempt.sent)
         answer.asked, answer.status = attempt.body, attempt.response.head.status if attempt.response else 0
         return self._judge(node, answer)
 
