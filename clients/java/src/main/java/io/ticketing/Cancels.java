@@ -20,6 +20,11 @@ final class Cancels {
         threads.allowCoreThreadTimeOut(true);
     }
 
+    /** Reports whether more requests are waiting than the threads can start next. */
+    boolean isBehind() {
+        return threads.getQueue().size() > MAX_RUNNING;
+    }
+
     /** Queues a request, and returns its end. If the queue is full, it calls the second action instead. */
     CompletableFuture<Void> add(Runnable cancel, Runnable whenFull) {
         try {

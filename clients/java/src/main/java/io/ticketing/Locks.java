@@ -53,7 +53,7 @@ public final class Locks {
     private Locks(Transport transport, Builder settings) {
         this.transport = transport;
         keeper = new Keeper(transport);
-        throttle = new Throttle(keeper::isLate);
+        throttle = new Throttle(keeper::isLate, transport.cancels::isBehind);
         retryTime = settings.retryTime;
         poll = settings.poll != null ? settings.poll : settings.defaultPoll();
         firstWarning = settings.firstWarning;

@@ -158,6 +158,10 @@ final class Release implements Exit.Duty {
             }
             result = deliver(patient, false, Deadline.earlier(end, Deadline.after(MINUTE)));
         } while (patient.canRetry(result) && !end.passed());
+        if (result.isTemporary()) {
+            Transport.LOG.log(Level.WARNING,
+                    "release \"{0}\": given up; the key may stay locked for its lease: {1}", grant.key(), result);
+        }
         if (lacksCooldown(result)) {
             Transport.LOG.log(Level.WARNING, "release \"{0}\": {1}", grant.key(), NO_COOLDOWN);
         }

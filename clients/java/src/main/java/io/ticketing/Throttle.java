@@ -3,7 +3,9 @@ package io.ticketing;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntUnaryOperator;
 
 /**
  * Limits a client's acquires that the server has neither decided nor queued. Without it, a burst would use up
@@ -11,9 +13,14 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Running threads get equal shares of the CPU time, so in a small container even this many can delay a renewal by
  * seconds. A burst therefore gives way while a renewal is late inside this process.
+ *
+ * <p>An acquire that has timed out makes room, but the server still works on it, and then on its cancel. So the limit
+ * shrinks while cancels queue up, or the client would lock keys faster than it frees them.
  */
 final class Throttle {
     static final int MAX_UNANSWERED = 128;
+    /** The limit doesn't shrink below this. */
+    static final int FEWEST = Cancels.MAX_RUNNING;
     /** This many acquires never give way. */
     static final int HARMLESS = 4;
 
@@ -25,10 +32,14 @@ final class Throttle {
     private final Semaphore permits = new Semaphore(MAX_UNANSWERED, true);
     /** Lets only one of the callers that give way watch the renewals. */
     private final Semaphore watch = new Semaphore(1, true);
+    /** The permits by which the limit has shrunk. */
+    private final AtomicInteger withheld = new AtomicInteger();
     private final BooleanSupplier isRenewalLate;
+    private final BooleanSupplier areCancelsBehind;
 
-    Throttle(BooleanSupplier isRenewalLate) {
+    Throttle(BooleanSupplier isRenewalLate, BooleanSupplier areCancelsBehind) {
         this.isRenewalLate = isRenewalLate;
+        this.areCancelsBehind = areCancelsBehind;
     }
 
     /**
@@ -64,7 +75,7 @@ final class Throttle {
     }
 
     private void giveWay(Deadline callEnd) throws InterruptedException {
-        boolean isBurst = MAX_UNANSWERED - permits.availablePermits() > HARMLESS;
+        boolean isBurst = MAX_UNANSWERED - withheld.get() - permits.availablePermits() > HARMLESS;
         if (!isBurst || !isRenewalLate.getAsBoolean()) {
             return;
         }
@@ -82,8 +93,12 @@ final class Throttle {
         }
     }
 
+    /** Makes room for the next acquire, and moves the limit by one. */
     void leave() {
-        permits.release();
+        int step = areCancelsBehind.getAsBoolean() ? 1 : -1;
+        IntUnaryOperator move = count -> Math.max(0, Math.min(count + step, MAX_UNANSWERED - FEWEST));
+        int before = withheld.getAndUpdate(move);
+        permits.release(1 + before - move.applyAsInt(before));
     }
 
     /** Shortens a poll while others wait here, so that an acquire for a held key makes room after one round trip. */

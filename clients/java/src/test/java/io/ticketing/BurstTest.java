@@ -11,10 +11,12 @@ import com.google.gson.JsonObject;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -51,6 +53,30 @@ class BurstTest {
         ahead.get(0).close();
         assertThat(behind.get(2).await(ZERO)).isFalse();
         assertThat(behind.get(1).await(ZERO)).isTrue();
+    }
+
+    /** Fills a throttle, lets all callers leave again, and returns their number. */
+    private static int playRound(Throttle throttle) throws InterruptedException {
+        int admitted = 0;
+        while (throttle.enter(ZERO)) {
+            admitted++;
+        }
+        for (int i = 0; i < admitted; i++) {
+            throttle.leave();
+        }
+        return admitted;
+    }
+
+    @Test
+    void fewerAcquiresAreSentWhileCancelsQueueUp() throws Exception {
+        AtomicBoolean isBehind = new AtomicBoolean(true);
+        Throttle throttle = new Throttle(() -> false, isBehind::get);
+        List<Integer> rounds = new ArrayList<>();
+        for (int round = 0; round < 7; round++) {
+            isBehind.set(round < 2);
+            rounds.add(playRound(throttle));
+        }
+        assertThat(rounds).containsExactly(128, 16, 16, 32, 64, 128, 128);
     }
 
     @Test
@@ -100,7 +126,7 @@ class BurstTest {
     @Test
     void onlyABurstGivesWayToALateRenewalAndNoCallFailsForIt() throws Exception {
         var checks = new AtomicInteger();
-        Throttle throttle = new Throttle(() -> checks.incrementAndGet() > 0);
+        Throttle throttle = new Throttle(() -> checks.incrementAndGet() > 0, () -> false);
         for (int i = 0; i < Throttle.HARMLESS; i++) {
             assertThat(throttle.enter(Server.TIMEOUT)).isTrue();
         }
