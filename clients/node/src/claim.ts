@@ -149,10 +149,12 @@ export class Claim {
     if (!this.#mayHold) return;
     const fields = { claim: this.#id };
     const deadline = now() + DELIVERY;
-    const place = this.call.client.joinCancels();
+    const { client } = this.call;
+    const place = client.joinCancels(this.key);
     if (!place) return; // the claim's place or lease expires by itself
     await place.turn;
     if (now() < deadline) await this.#deliver('cancel', fields, deadline);
+    else client.warnOfGivingUp(this.key, 'no server answered its earlier cancels');
     place.leave();
   }
 
@@ -484,6 +486,7 @@ export class Claim {
       await request.pause(SECOND);
     }
     request.close();
+    if (isTemporary(answer)) client.warnOfGivingUp(this.key, answer.message);
 
     const { code, body } = answer;
     if (code === 'not_current' && !body.lost) return this.#explainNotCurrent(answer, now() - (firstSent ?? 0));

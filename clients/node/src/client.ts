@@ -2,9 +2,11 @@ import type { Headers, Servers } from './api';
 import type { Lease } from './lease';
 import { Line, type Place } from './line';
 import { Renewer } from './renewer';
+import { SECOND, now } from './time';
 
 const MAX_WAITERS = 64; // for one key; each needs a connection, so the others wait in this process
 const MAX_CANCELS = 10_000; // that are not delivered yet
+const WARNING_INTERVAL = 10 * SECOND; // about releases and cancels that were given up
 const CANCELS = 'all cancels'; // the name of their line; no key has a space
 const STARTS = 'all starts';
 const MAX_TRACE_STATE = 512;
@@ -15,6 +17,7 @@ export class Client {
   readonly leases = new Set<Lease>();
   readonly renewer: Renewer;
   readonly #lines = new Map<string, Line>();
+  #warnedAt = -Infinity;
 
   constructor(
     readonly servers: Servers,
@@ -47,9 +50,19 @@ export class Client {
   }
 
   /** Joins the cancels, unless too many wait. They outlast their callers, so an outage would pile them up. */
-  joinCancels(): Place | undefined {
+  joinCancels(key: string): Place | undefined {
     const waiting = this.#lines.get(CANCELS)?.size ?? 0;
-    return waiting < MAX_CANCELS ? this.join(CANCELS) : undefined;
+    if (waiting < MAX_CANCELS) return this.join(CANCELS);
+    this.warnOfGivingUp(key, `${MAX_CANCELS} cancels are waiting for a server`);
+    return undefined;
+  }
+
+  /** Logs that a release or cancel won't be repeated. One warning stands for all in its interval. */
+  warnOfGivingUp(key: string, reason: string): void {
+    if (now() < this.#warnedAt + WARNING_INTERVAL) return;
+    this.#warnedAt = now();
+    const effect = `lock ${JSON.stringify(key)} and perhaps others may stay locked until their leases expire`;
+    this.warn(`${effect}, because this client has given up freeing them: ${reason}`);
   }
 }
 

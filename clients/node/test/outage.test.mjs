@@ -178,6 +178,19 @@ test('a late success says that no cooldown has started, in the log if the call h
   assert.match(network.warnings.join(), /no cooldown/);
 });
 
+for (const operation of ['release', 'cancel']) {
+  test(`one warning says that ${operation}s were given up`, async (t) => {
+    const network = new Network(t, ONE_URL);
+    const unknown = { status: 503, body: { code: 'unknown', message: 'unknown' } };
+    const isServed = (request) => operation === 'release' && request.operation === 'acquire';
+    network.reply = (request) => (isServed(request) ? undefined : unknown);
+    const calls = ['a', 'b'].map((key) => network.locks.hold(key, { wait: 200 }, () => {}));
+    await network.run(Promise.allSettled(calls));
+    await network.pass(310_000, 1000);
+    assert.equal(network.warnings.filter((text) => text.includes('given up freeing')).length, 1);
+  });
+}
+
 test("a scheduled job's lock is renewed as often as any other, and survives a reboot", async (t) => {
   const network = new Network(t, ONE_URL);
   const hold = network.locks.hold('k', { oncePer: 'day', zone: 'UTC' }, async (lock) => {
