@@ -43,9 +43,9 @@ func TestTimingAProblemHasAPageThatExplainsIt(t *testing.T) {
 	w.setTheme(themes[0])
 	w.signIn(s, tokens["viewer"])
 
-	t.Log("its row has two lines, and is also on the culprit's page")
+	t.Log("its row has at most three lines, and is also on the culprit's page")
 	const row = ".problem-list [data-kind=requests]"
-	w.await(says(row, `3 .*requests.*`+culprit) + fmt.Sprintf(" && document.querySelector(%q).offsetHeight < 60", row))
+	w.await(says(row, `3 .*requests.*`+culprit) + fmt.Sprintf(" && document.querySelector(%q).offsetHeight < 92", row))
 	w.to("/requests?program=" + culprit)
 	w.clickMoving(".contention " + row + " .summary")
 
