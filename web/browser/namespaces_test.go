@@ -89,7 +89,7 @@ namespace = [
 	w.unfold()
 	w.button("Add namespace")
 	w.fill(`[name="settings.namespace[0].max_locks"]`, "60000")
-	w.awaitText("he total of “Lock quota” is 60000")
+	w.awaitText("The total of “Lock quota” is 60000")
 	w.button("Add user")
 	w.await(checked)
 	w.click(".manages input")

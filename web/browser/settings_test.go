@@ -205,10 +205,11 @@ func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	p.button("Add user…")
 	p.set("name", "kim")
 	p.button("Review")
-	p.confirm("Add user: kim")
+	p.set("reason", "a new colleague")
+	p.button("Add user")
 	p.set("token", "mistyped")
 	p.button("Add user")
-	p.await("/token/.test(document.querySelector('dialog .wrong')?.innerText)")
+	p.await("/invalid or expired admin token/i.test(document.querySelector('dialog .wrong')?.innerText)")
 	p.confirm("Your admin token")
 	viewer := readSecret(t, p.saveSecret(t.TempDir(), "admin-token"))
 

@@ -114,6 +114,7 @@ test('fields and errors are in the words of the form', () => {
     ['node[0].http_port', 'has no effect without http = true', 'Has no effect without “HTTP API for locks”.'],
     ['settings.namespace', 'the total of max_locks is 9', 'The total of “Lock quota” is 9.'],
     ['settings.admin.oidc.issuer', 'or remove [settings.admin.oidc]', 'Or remove “Single sign-on”.'],
+    ['settings.namespace', 'lower max_waiters', 'Lower “Waiter quota”.'],
     ['node[0].id', 'invalid ID "node[0].id"', 'Invalid ID "node[0].id".'],
     ['node[0].hosts', 'node.example.com is not in /srv/data_dir', 'node.example.com is not in /srv/data_dir.'],
   ]) {

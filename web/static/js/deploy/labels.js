@@ -111,7 +111,7 @@ export function inWords({ field, text }, spec) {
   const worded = text.replaceAll(quoteOrPath, (match, verb = '', /** @type {string} */ word = '', isSwitch) => {
     if (!isSwitch && !/[._[]/.test(word)) return match;
     const sibling = field.replace(/[^.]*$/, word);
-    const path = [sibling, word, `${field}.${word}`].find(labelOf);
+    const path = [`${field}.${word}`, sibling, word, `settings.${word}`].find(labelOf);
     if (!path) return match;
     const label = labelOf(path);
     const owner = path === word ? ownerOf(path, spec) : '';

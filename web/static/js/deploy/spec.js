@@ -19,9 +19,9 @@ import { labelOf } from './labels.js';
  */
 
 export const targets = [
-  { value: 'systemd', name: 'systemd', about: 'You copy it to each host.' },
+  { value: 'systemd', name: 'systemd', about: 'You copy one program.' },
   { value: 'deb', name: 'Debian package', about: 'You install it on each host.' },
-  { value: 'appliance', name: 'Appliance', about: 'VMs boot a ready-made image.' },
+  { value: 'appliance', name: 'Appliance', about: 'Ready-made VMs.' },
   { value: 'compose', name: 'Docker Compose', about: 'All nodes run on one host.' },
   { value: 'kubernetes', name: 'Kubernetes', about: 'A StatefulSet with its services.' },
   { value: '', name: 'By hand', about: 'You start each node yourself.' },

@@ -72,7 +72,8 @@ export function Summary({ spec, faults, notes, missing, checking, children }) {
     ${spare > 0 && html`<p class="muted tolerance">${tolerance}</p>`}
     <div class="to-do" aria-live="polite">
       ${faults.length > 0 && html`<${Faults} faults=${faults} spec=${spec} />`}
-      ${missing.length > 0 ? ask : faults.length === 0 && advice.length > 0 && html`<ul>${advice}</ul>`}
+      ${advice.length > 0 && html`<ul>${advice}</ul>`}
+      ${missing.length > 0 && ask}
     </div>
     ${children}
   </section>`;
