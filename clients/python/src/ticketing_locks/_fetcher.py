@@ -27,6 +27,7 @@ class Fetcher(Generic[T]):
         self._mutex = threading.RLock()  # only in plain with blocks, which a signal can't leave locked
         self._wanted: Future[T] | None = None
         self._thread: Thread | None = None
+        self._is_closed = False
 
     async def fetch(self) -> T:
         """Return the next item. Only one task at a time may call this."""
@@ -41,6 +42,7 @@ class Fetcher(Generic[T]):
 
     def close(self) -> None:
         """Let the thread end as soon as the iterator returns."""
+        self._is_closed = True
         self._alarm.ring()
 
     def _run(self) -> None:
@@ -53,7 +55,7 @@ class Fetcher(Generic[T]):
                 result.set_exception(error)
 
     def _await_fetch(self) -> Future[T] | None:
-        self._alarm.wait(LINGER)
+        self._alarm.wait(0 if self._is_closed else LINGER)
         with self._mutex:
             result, self._wanted = self._wanted, None
             if not result:
