@@ -105,11 +105,11 @@ func (b *Broker) sendAcquire(ctx context.Context, c *call) {
 	pause := holdRetryFirst
 	for {
 		c.fault, c.notBefore = nil, 0
-		if bad := b.submit(c); bad != nil {
+		if bad := b.submit(c); bad == nil {
+			b.awaitOutcome(ctx, c)
+		} else {
 			c.fault = bad
-			return
 		}
-		b.awaitOutcome(ctx, c)
 		if c.fault != heldBack {
 			return
 		}
@@ -131,6 +131,9 @@ func (b *Broker) submit(c *call) *fault {
 	defer b.unlock()
 	if b.closing {
 		return &fault{kind: ErrClosed}
+	}
+	if b.holdsBackAtOnce(c) {
+		return heldBack
 	}
 	owner, ok := b.nextOwner()
 	if !ok {

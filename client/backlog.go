@@ -3,6 +3,8 @@ package client
 import (
 	"cmp"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 const (
@@ -134,6 +136,21 @@ func (c *call) queuesSilently() bool { return c.blocking() && !c.hasClaim() }
 // Callers hold b.mu, as for all functions below.
 func (s *session) yieldsToReleases() bool {
 	return s.b.releases.waiting.n >= maxReleases && s.backlog.size >= largeBacklog
+}
+
+// holdsBackAtOnce reports whether the writer would now hold back c. Most calls of an overload end here, which is much
+// cheaper than getting a permit first.
+func (b *Broker) holdsBackAtOnce(c *call) bool {
+	s := b.serving
+	if c.op != wire.OpAcquire || s == nil || !s.backlog.isOverloaded(c.began) {
+		return false
+	}
+	needsProbe := s.backlog.unsure > 0 && s.probe.key == "" // only the writer sends one
+	if needsProbe || s.backlog.admits(c, b.clock.mono()) {
+		return false
+	}
+	c.sess = s
+	return true
 }
 
 // probeBacklog requests a probe under overload, so that noteQueued soon learns which acquires only wait for a held lock.

@@ -145,7 +145,7 @@ impl TicketBroker {
         let deadline = began + if immediate { IMMEDIATE_TIME.max(attempt.patience) } else { wait };
         let deadline = latest.map_or(deadline, |latest| latest.min(deadline));
         let owner = self.next_id()?;
-        let (mut pause, mut overload_pause) = (FIRST_PAUSE, FIRST_OVERLOAD_PAUSE);
+        let mut pause = FIRST_PAUSE;
         loop {
             let place =
                 timeout_at(deadline.min(began + TURN), broker.acquires.take(key)).await.map_err(|_| no_place())?;
@@ -209,15 +209,7 @@ impl TicketBroker {
                     let err = Error::new(ErrorKind::Indeterminate, text);
                     return Err(if why.is(ErrorKind::Protocol) { err.because(ErrorKind::Protocol) } else { err });
                 }
-                Err(Failed::HeldBack) => {
-                    overload_pause = overload_pause.min(FIRST_OVERLOAD_PAUSE.max((deadline - Instant::now()) / 2));
-                    let again = Instant::now() + overload_pause.mul_f64(0.5 + fastrand::f64() / 2.0);
-                    drop(timeout_at(again.min(deadline), self.cluster().until_replaced(&session)).await);
-                    if Instant::now() >= deadline {
-                        return Err(held_back());
-                    }
-                    overload_pause = (2 * overload_pause).min(LONGEST_OVERLOAD_PAUSE);
-                }
+                Err(Failed::HeldBack) => self.until_admitted(&session, deadline).await?,
                 Err(Failed::Unsent) if Instant::now() >= deadline && self.cluster().release_queue.is_behind() => {
                     return Err(held_back());
                 }
@@ -228,6 +220,23 @@ impl TicketBroker {
                 Err(Failed::Unsent) => sleep(pause).await,
             }
             pause = (2 * pause).min(LONGEST_PAUSE);
+        }
+    }
+
+    /// Waits until a session that has held back an acquire would take it, or another session serves.
+    async fn until_admitted(&self, session: &Session, deadline: Instant) -> Result<(), Error> {
+        let mut pause = FIRST_OVERLOAD_PAUSE;
+        loop {
+            let again = Instant::now() + pause.mul_f64(0.5 + fastrand::f64() / 2.0);
+            let is_replaced = timeout_at(again.min(deadline), self.cluster().until_replaced(session)).await.is_ok();
+            let left = deadline - Instant::now();
+            if left.is_zero() {
+                return Err(held_back());
+            }
+            if is_replaced || self.cluster().is_closing() || !session.holds_back(deadline) {
+                return Ok(());
+            }
+            pause = (2 * pause).min(left / 2).clamp(FIRST_OVERLOAD_PAUSE, LONGEST_OVERLOAD_PAUSE);
         }
     }
 }

@@ -144,6 +144,12 @@ impl Session {
         }
     }
 
+    /// Reports whether an acquire with this deadline would now be held back.
+    pub fn holds_back(&self, deadline: Instant) -> bool {
+        let mut state = self.state();
+        matches!(state.phase, Phase::Open) && !state.backlog.admits(deadline, Instant::now())
+    }
+
     /// Takes back an acquire if it was certainly not sent.
     pub fn take_back(&self, owner: u64) -> bool {
         let mut state = self.state();
