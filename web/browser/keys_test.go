@@ -254,7 +254,7 @@ func TestHostileKeys(t *testing.T) {
 		w.await(fmt.Sprintf("document.querySelectorAll('tr[data-key]').length === %d", len(keys)))
 		find := fmt.Sprintf("[...document.querySelectorAll('td .key')].find((k) => k.textContent === %s)", js(shown))
 		w.await(find)
-		w.await("document.querySelector('td.of-name [data-short*=h2x4v]')")
+		w.await("document.querySelector('td .client [data-short*=h2x4v]')")
 		w.findAndSelect(shown)
 		w.findAndSelect(pod)
 		w.do(evaluate(find + ".click()"))

@@ -52,7 +52,7 @@ namespace = [
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
 	axe := loadAxe(t)
-	const release = `button[aria-label="Release the locks of shop/cart/"]`
+	const release = `button[aria-label="Actions for shop/cart/"]`
 	w.actOn("Quota reached", "Show who uses the most")
 	w.await("document.querySelector(" + js(release) + ") && /^shop.*40 of 40full/.test(document.querySelector('.quotas tbody tr').textContent)")
 	w.await("document.body.textContent.includes('billing/<b>')")
@@ -65,6 +65,7 @@ namespace = [
 	}
 	w.setTheme(themes[0])
 	w.click(release)
+	w.click(release + " + .menu-items button")
 	w.awaitText("This releases 39 locks")
 	w.keepScreenshot("release-all")
 	if err := other.Release(t.Context()); err != nil {

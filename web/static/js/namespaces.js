@@ -6,6 +6,7 @@ import { answered, useApi } from './parts/data.js';
 import { matches } from './parts/match.js';
 import { table } from './parts/table.js';
 import { Time } from './parts/time.js';
+import { Menu } from './parts/controls.js';
 import { ReleaseAll } from './release.js';
 import { href } from './state.js';
 import { mayReleaseIn } from './team.js';
@@ -152,8 +153,9 @@ function Prefixes({ of: { locks, waiters }, q, onRelease }) {
   };
   const release = (/** @type {string} */ prefix) =>
     mayReleaseIn(prefix) &&
-    html`<button type="button" class="small" aria-label="Release the locks of ${keyText(prefix)}"
-      onClick=${() => onRelease({ prefix })}>Release…</button>`;
+    html`<${Menu} small label="Actions for ${keyText(prefix)}">
+      <button type="button" class="danger" onClick=${() => onRelease({ prefix })}>Release…</button>
+    <//>`;
   const list = table({
     label: 'Largest prefixes',
     rows: [...names].filter((name) => matches(q, name)),

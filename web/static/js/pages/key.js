@@ -207,7 +207,7 @@ function Holder({ of: d, at }) {
     </div>
     <${StopNote} of=${d.row.stop} pending />
     <${ReleaseNote} of=${d.row} />
-    ${row.reserved ? html`<${Reservation} left=${left} />` : html`<${LeaseBar} of=${row} left=${left} isFinal=${d.row.releasing} />`}
+    <${row.reserved ? Reservation : LeaseBar} of=${row} left=${left} isFinal=${d.row.releasing} />
     <dl class="facts">
       <dt>Client</dt><dd>${client}</dd>
       ${d.row.source && html`<dt>Acquired in</dt><dd class="mono"><${Name} of=${d.row.source} whole /></dd>`}

@@ -25,10 +25,8 @@ const firstRows = 30;
 /** How often the page asks while it follows, in ms. */
 const followInterval = 2000;
 
-const results =
-  'granted timeout cancelled busy unknown disconnected redirected exhausted interrupted reclaimed skipped paused rejected waiter_dropped'.split(
-    ' ',
-  );
+const results = `granted timeout cancelled busy unknown disconnected redirected exhausted interrupted reclaimed
+  skipped paused rejected waiter_dropped`.split(/\s+/);
 
 /** These are not results of acquires. */
 const endResults = ['expired', 'lost'];
