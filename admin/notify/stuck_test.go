@@ -58,6 +58,17 @@ func TestStuckLocksShareOneWarningOfAKnownKind(t *testing.T) {
 	})
 }
 
+func TestALockInACycleIsAWarningThatNamesNoOtherKey(t *testing.T) {
+	withChat(t, func(w *world) {
+		w.stick("inventory")
+		w.stuck.Locks[0].Cycle = service.Deadlock{{Holds: "inventory"}, {Holds: "prices"}}
+		got := w.want(time.Minute, "which is probably a deadlock")[0]
+		if got.Events[0].State != apitypes.StateHealthy || strings.Contains(got.Text, "prices") {
+			w.t.Errorf("got %+v", got)
+		}
+	})
+}
+
 func TestAStuckLockReachesOnlyItsOwnTeam(t *testing.T) {
 	teams := []config.Target{
 		receiver("chat", config.FormatSlack, "billing/"), receiver("other", config.FormatSlack, ""),

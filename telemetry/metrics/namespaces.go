@@ -203,7 +203,8 @@ func newNamespaceState(m *Metrics) *namespaceState {
 	s.longestWait = s.gauge("ticketing_namespace_longest_wait_seconds",
 		"Age of the oldest request that is waiting for a lock in a namespace, in seconds, or 0 if there is none. Excludes standbys.", "prefix")
 	s.stuck = s.gauge("ticketing_namespace_stuck_locks",
-		"Number of locks in a namespace whose holder has caused timeouts or a possible deadlock for 3 minutes.", "prefix")
+		"Number of locks in a namespace whose holder has caused timeouts or a possible deadlock for 3 minutes.",
+		"prefix")
 	s.traffic = newTrafficMetrics(&s.collector)
 	return s
 }

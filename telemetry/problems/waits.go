@@ -164,7 +164,8 @@ func (c *comparison) stuckHolds(blockers blame, b *blocking) (cause Cause, isFou
 // longHolds blames some holds for their length.
 func (c *comparison) longHolds(stuck blame, b *blocking) Cause {
 	cause := Cause{Kind: LongHold, Culprit: c.culpritOf(callsOf(stuck)), Measure: HoldTime, Since: spanOf(stuck).From}
-	cause.Is, cause.Was, cause.Rollout = float64(median(stuck, lengthOf)), float64(b.usual), 0 // too few show no version
+	length := median(stuck, lengthOf)
+	cause.Is, cause.Was, cause.Rollout = float64(length), float64(b.usual), 0 // so few holds don't show a version
 	if len(stuck) == 1 {
 		cause.Token = stuck[0].Token
 	} else {

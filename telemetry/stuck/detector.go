@@ -145,8 +145,8 @@ func (l *leadership) look(now time.Time) (r Report, serves bool) {
 func awaitedReservations(graph *service.WaitGraph, now time.Time) (list []Lock) {
 	for _, k := range graph.Keys {
 		if k.Reserved {
-			programs := []string{grouping.ProgramOf(k.First.Holder)}
-			list = append(list, Lock{Grant: k.Key, First: now.Add(-k.First.Waited), Programs: programs, MayBeMeant: true})
+			programs, first := []string{grouping.ProgramOf(k.First.Holder)}, now.Add(-k.First.Waited)
+			list = append(list, Lock{Grant: k.Key, First: first, Programs: programs, MayBeMeant: true})
 		}
 	}
 	return list

@@ -64,8 +64,8 @@ func (l *Lock) Holder() string { return cmp.Or(l.Grant.Holder.Name, l.Grant.Hold
 func (l *Lock) Describe() string {
 	held := duration.Measured(l.Grant.HeldFor.Truncate(time.Second))
 	if l.Cycle != nil {
-		return fmt.Sprintf("%s has held the lock for %s, and is in a cycle of clients that wait for each other's locks, "+
-			"which is probably a deadlock", l.Holder(), held)
+		return fmt.Sprintf("%s has held the lock for %s, and is in a cycle of clients that wait for each "+
+			"other's locks, which is probably a deadlock", l.Holder(), held)
 	}
 	count, ending := fmt.Sprint(l.Timeouts), "timed out"
 	if l.AtLeast {

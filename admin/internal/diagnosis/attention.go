@@ -17,7 +17,7 @@ const (
 	// of each. One more item counts the rest.
 	maxConcerns = 5
 	// maxQueues is the same limit for the complete findings about queues, of which there can be thousands.
-	maxQueues = 100
+	maxQueues = 500
 	// nearQuota is the part of a namespace's quota from which it needs attention.
 	nearQuota = 0.8
 )
@@ -85,7 +85,9 @@ func (s *survey) findings() finding.List {
 }
 
 // addSome adds a finding for each element of a list. Beyond a limit, one of the kind more stands for the rest.
-func addSome[T any](s *survey, list []T, limit int, describe func(T) finding.Finding, more *finding.Kind, all apitypes.PageLink) {
+func addSome[T any](
+	s *survey, list []T, limit int, describe func(T) finding.Finding, more *finding.Kind, all apitypes.PageLink,
+) {
 	for i, element := range list {
 		if i == limit && !s.isComplete || i == maxQueues && more.Group == finding.LongWait.Group {
 			facts := finding.Facts{"shown": i, "total": len(list), "rest": len(list) - i}

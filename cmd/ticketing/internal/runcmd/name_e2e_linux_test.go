@@ -16,7 +16,8 @@ import (
 func TestAScriptThatBlocksAnotherOfItsInterpreterIsStuck(t *testing.T) {
 	t.Parallel()
 	python, report := need.Tool(t, "python3"), filepath.Join(t.TempDir(), "report.py")
-	clitest.NoErrors(t, os.WriteFile(report, []byte("import time\nprint('began', flush=True)\ntime.sleep(600)\n"), 0o600))
+	const script = "import time; print('began', flush=True); time.sleep(600)"
+	clitest.NoErrors(t, os.WriteFile(report, []byte(script), 0o600))
 	s, admin := clitest.ConsoleServer(t)
 	hung := startRun(t, s, "ledger", "--", python, report)
 	hung.AwaitStdout("began")
