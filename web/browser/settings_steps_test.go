@@ -74,16 +74,22 @@ func (p settingsPage) awaitFile(dir, pattern string) string {
 	return found[0]
 }
 
+// mayLeave evaluates to whether a reload would happen without a question.
+const mayLeave = `dispatchEvent(new Event('beforeunload', {cancelable: true}))`
+
 // saveSecret downloads the new secret of a change, and returns its path.
 func (p settingsPage) saveSecret(dir, name string) string {
 	p.t.Helper()
 	p.shows("Save it now.")
-	p.press(escape)                                                          // it must not discard the secret
-	p.await(`!dispatchEvent(new Event('beforeunload', {cancelable: true}))`) // a reload asks first
+	p.press(escape) // it must not discard the secret
+	p.await("!" + mayLeave)
 	p.downloads(dir)
 	p.button("Download")
 	file := p.awaitFile(dir, name)
 	p.button("Close")
+	if !eval[bool](p.tab, mayLeave) {
+		p.t.Error("a reload still asks after the dialog was closed")
+	}
 	return file
 }
 

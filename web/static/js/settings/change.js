@@ -164,10 +164,11 @@ export function OutcomeDialog({ change, result: { secret, problem, pending } }) 
     unreadOutcome.value = null;
   };
   useEffect(() => {
-    const askFirst = (/** @type {Event} */ event) => secret && event.preventDefault();
+    // It reads the signal, because the cleanup runs a moment after the dialog has closed.
+    const askFirst = (/** @type {Event} */ event) => unreadOutcome.peek()?.result.secret && event.preventDefault();
     addEventListener('beforeunload', askFirst);
     return () => removeEventListener('beforeunload', askFirst);
-  }, [secret]);
+  }, []);
   const offer =
     secret &&
     html`<p>${secretUse(change, secret.file)}</p>
