@@ -12,7 +12,7 @@ const (
 	smallBacklog = 8
 	// largeBacklog is the backlog from which a slow answer shows an overload, and acquires yield to releases.
 	largeBacklog = 32
-	// shortTime is the time left below which an acquire isn't sent to a silent server. With more, it can outlast a stall.
+	// shortTime is the time left below which an acquire isn't sent to a silent server. More can outlast a stall.
 	shortTime = time.Second
 	// rateHalfLife is the time after which the answers so far count only half for an overloaded server's rate.
 	rateHalfLife = time.Second
@@ -153,7 +153,7 @@ func (b *Broker) holdsBackAtOnce(c *call) bool {
 	return true
 }
 
-// probeBacklog requests a probe under overload, so that noteQueued soon learns which acquires only wait for a held lock.
+// probeBacklog requests a probe under overload, so that noteQueued soon learns which acquires wait for a held lock.
 func (s *session) probeBacklog(now time.Duration) {
 	if s.probe.key == "" && s.backlog.unsure > 0 && s.backlog.isOverloaded(now) {
 		s.probe.key = s.sentAcquires.head.key
