@@ -21,7 +21,7 @@ RELEASED := 8513bb10
 # Like a release, the program has no debug information. The quick tests use the same flags, and so share its compiled packages.
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 
-.PHONY: help run demo cluster localcluster build packages dist dist-test crons-test upgrade-test appliance appliance-test kubernetes-test check release-check test test-all race suites runtests sim evidence fuzz lint bench bench-cluster bench-all
+.PHONY: help run demo cluster localcluster build packages dist dist-test crons-test upgrade-test soak appliance appliance-test kubernetes-test check release-check test test-all race suites runtests sim evidence fuzz lint bench bench-cluster bench-all
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -61,6 +61,9 @@ crons-test: ## test wrapped lines under cronie, supercronic and Ansible, as root
 upgrade-test: ## upgrade and roll back clusters of the last release with busy programs and a full history, as root
 	CI=1 LONG_UPGRADES=1 go test -tags e2e -count=1 -p 1 -timeout 1h -run 'SurviveAnUpgradeAndARollback$$' \
 		./internal/test/released ./internal/test/starved
+
+soak: ## let all five libraries compete for locks through failovers, and fail if a call stands still; SOAK=10m sets the time
+	CI=1 SOAK=$(or $(SOAK),10m) go test -tags e2e -count=1 -timeout 0 -v -run '^TestSoak' ./internal/test/starved
 
 appliance: ## build the appliance's disk image in build/appliance, as root on Debian; SIGNING_KEY=FILE signs updates
 	SIGNING_KEY=$(SIGNING_KEY) deploy/appliance/build.sh build/appliance

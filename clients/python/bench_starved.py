@@ -4,6 +4,7 @@ import asyncio
 import ctypes
 import itertools
 import os
+import random
 import sys
 import threading
 import time
@@ -16,6 +17,8 @@ THREADS = 200
 CHECK_INTERVAL = 0.5  # seconds
 WORK_STEP = 0.005  # seconds
 HOUR = 3600
+HOT_KEYS = 16
+LONGEST_NAP = 50e-6  # seconds
 
 locks = Locks()
 loop = asyncio.new_event_loop()
@@ -56,11 +59,19 @@ def new_key() -> str:
     return f"order:{os.getpid()}:{next(numbers)}"
 
 
+def hot_key() -> str:
+    return f"hot:{next(numbers) % HOT_KEYS}"
+
+
 def call(command: str) -> bool:
     """Report whether the call has succeeded."""
     try:
         if command in ("hold", "gather"):
             held.append(locks.acquire(new_key(), maximum=HOUR))
+            return True
+        if command == "contend":
+            with locks.hold(hot_key()) as lock:
+                lock.sleep(random.uniform(0, LONGEST_NAP))
             return True
         with locks.hold(new_key(), wait=0) if command == "try" else locks.hold(new_key()):
             return True
@@ -72,6 +83,10 @@ async def call_async(command: str) -> bool:
     try:
         if command in ("hold", "gather"):
             held.append(await locks.acquire_async(new_key(), maximum=HOUR))
+            return True
+        if command == "contend":
+            async with locks.hold(hot_key()):
+                await asyncio.sleep(random.uniform(0, LONGEST_NAP))
             return True
         async with locks.hold(new_key(), wait=0) if command == "try" else locks.hold(new_key()):
             return True

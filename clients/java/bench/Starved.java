@@ -17,10 +17,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 
 /** Holds many locks for internal/test/starved, which describes the commands. */
 public final class Starved {
     private static final int THREADS = 200;
+    private static final int HOT_KEYS = 16;
+    private static final long NAP_NANOS = 50_000;
     private static final long CHECK_MILLIS = 500;
     private static final long PID = ProcessHandle.current().pid();
     private static final long PACE_NANOS = TimeUnit.SECONDS.toNanos(1) / 60;
@@ -82,11 +85,14 @@ public final class Starved {
     }
 
     private boolean call(String command) throws InterruptedException {
-        LockRequest request = locks.request("order:" + PID + ":" + lastNumber.incrementAndGet());
+        long number = lastNumber.incrementAndGet();
+        String key = command.equals("contend") ? "hot:" + number % HOT_KEYS : "order:" + PID + ":" + number;
+        LockRequest request = locks.request(key);
         return switch (command) {
             case "hold", "gather" -> held.add(request.hold());
             case "try" -> request.tryRun(lock -> { });
             case "pace" -> request.tryRun(PACED_WAIT, lock -> { });
+            case "contend" -> request.run(lock -> LockSupport.parkNanos(number % NAP_NANOS));
             default -> request.run(lock -> { });
         };
     }

@@ -5,6 +5,7 @@ import { setImmediate } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 
 const CHECK_INTERVAL = 500;
+const HOT_KEYS = 16;
 const HOUR = 3_600_000;
 const WORK_STEP = 5;
 
@@ -53,6 +54,7 @@ const COMMANDS = {
   gather: (count) => together(count, keep),
   burst: (count) => together(count, () => locks.hold(newKey(), async () => {})),
   try: (count) => together(count, () => locks.hold(newKey(), { wait: 0 }, async () => {})),
+  contend: (count) => together(count, (_, number) => locks.hold(`hot:${number % HOT_KEYS}`, () => setImmediate())),
   work(count) {
     for (let number = 0; number < count; number++) void repeat(compute);
   },

@@ -11,7 +11,7 @@ import (
 
 // releaseTargets are the Makefile's slow checks, in the order in which they must run.
 var releaseTargets = []string{
-	"upgrade-test", "dist-test", "crons-test", "kubernetes-test", "appliance", "appliance-test", "bench-all",
+	"upgrade-test", "soak", "dist-test", "crons-test", "kubernetes-test", "appliance", "appliance-test", "bench-all",
 }
 
 // evidenceParts are the parts of "make evidence". Each is a suite, so that an interruption loses at most one of them.

@@ -38,10 +38,14 @@ func startServers(b testing.TB, roundTrip time.Duration, options testcluster.Opt
 		addrs, urls = append(addrs, n.Addr), append(urls, url)
 	}
 	c.Start()
+	return c, trustingEnv(b, c, addrs, urls)
+}
 
+// trustingEnv returns the environment of a program that reaches a cluster with TLS at these places.
+func trustingEnv(b testing.TB, c *testcluster.Cluster, addrs, urls []string) []string {
 	ca, err := os.ReadFile(c.CAFile)
 	check(b, err)
-	return c, clientEnv(b, clientfile.File{Addresses: addrs, URLs: urls, CA: string(ca), Token: c.Token()})
+	return clientEnv(b, clientfile.File{Addresses: addrs, URLs: urls, CA: string(ca), Token: c.Token()})
 }
 
 // clientEnv returns the environment of a program that has this client file.

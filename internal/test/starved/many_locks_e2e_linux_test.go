@@ -53,10 +53,7 @@ var troubles = []trouble{
 // are lost in each run, and fails if any is. The libraries run side by side, because they mostly wait.
 func BenchmarkManyLocks(b *testing.B) {
 	runs := setting(b, "RUNS", "5", strconv.Atoi)
-	commands := map[string][]string{}
-	for _, library := range libraries {
-		commands[library.name] = library.build(b, librarySource(b))
-	}
+	commands := buildLibraries(b)
 	for _, t := range troubles {
 		for range runs {
 			b.Run(t.name, func(b *testing.B) { t.run(b, commands) })

@@ -133,28 +133,19 @@ func (t trial) mostClients(b *testing.B) string {
 func (t trial) run(b *testing.B, size string) bool {
 	clients, err := strconv.Atoi(size)
 	check(b, err)
-	c := testcluster.New(b, testcluster.Options{TLS: true, ProductionTimers: true, Prebuilt: t.server})
-	var nodeGroups []group
-	for _, n := range c.Nodes {
-		g := newGroup(b)
-		n.Wrapper, nodeGroups = g.wrapper(), append(nodeGroups, g)
-	}
-	c.Start()
-	defer c.Kill() // before the groups are removed
+	c := startSmallCluster(b, t.server)
 	command := append(newGroup(b).wrapper(), t.fleet...)
 	f := fleet{startProgram(b, c.Env(), append(command, size)), clients}
 	time.Sleep(warmUp)
 	leader := c.Leader()
-	for _, g := range nodeGroups {
-		g.limit(nodeCores)
-	}
+	c.limit(nodeCores)
 
 	allowed := recoveryTime
 	if t.cause == nil {
 		time.Sleep(callInterval)
 		allowed = 0
 	} else {
-		t.cause(c, leader)
+		t.cause(c.Cluster, leader)
 	}
 	took, serves := f.awaitService(allowed)
 	_, lost := f.counts()

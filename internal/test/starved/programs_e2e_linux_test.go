@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,18 @@ var libraries = []struct {
 	{"python", python("threads")},
 	{"asyncio", python("asyncio")},
 	{"node", buildNode},
+}
+
+// buildLibraries returns the command line of each library's program, unless LANGUAGES leaves it out.
+func buildLibraries(b testing.TB) map[string][]string {
+	commands := map[string][]string{}
+	for _, library := range libraries {
+		language := strings.Replace(library.name, "asyncio", "python", 1)
+		if testenv.WantsLanguage(b, language) {
+			commands[library.name] = library.build(b, librarySource(b))
+		}
+	}
+	return commands
 }
 
 // librarySource returns the sources that LIBRARY selects.
@@ -135,13 +148,21 @@ func (p *program) send(command string, count int) {
 }
 
 // receive waits for the next answer. Its result has only what the program reports.
-func (p *program) receive() (r result) {
-	check(p.b, p.output.SetReadDeadline(time.Now().Add(commandTimeout)))
-	var milliseconds int64
-	_, err := fmt.Fscanln(p.answers, &r.failed, &r.lost, &milliseconds)
+func (p *program) receive() result {
+	r, err := p.receiveWithin(commandTimeout)
 	check(p.b, err)
-	r.leastLeft = time.Duration(min(milliseconds, lease.Milliseconds())) * time.Millisecond
 	return r
+}
+
+func (p *program) receiveWithin(limit time.Duration) (r result, err error) {
+	err = p.output.SetReadDeadline(time.Now().Add(limit))
+	if err != nil {
+		return r, err
+	}
+	var milliseconds int64
+	_, err = fmt.Fscanln(p.answers, &r.failed, &r.lost, &milliseconds)
+	r.leastLeft = time.Duration(min(milliseconds, lease.Milliseconds())) * time.Millisecond
+	return r, err
 }
 
 // watchUsage returns a function that ends the watch, and returns the highest usage.

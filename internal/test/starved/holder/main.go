@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log"
 	"math"
+	"math/rand/v2"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -15,11 +16,16 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 )
 
-const checkInterval = 500 * time.Millisecond
+const (
+	checkInterval = 500 * time.Millisecond
+	hotKeys       = 16
+	longestNap    = 50 * time.Microsecond
+)
 
 type program struct {
 	broker *client.Broker
 	failed atomic.Int64
+	load   load
 
 	mu    sync.Mutex
 	held  []*client.Handle
@@ -52,8 +58,12 @@ func main() {
 			for range count {
 				go work()
 			}
+		case "rate":
+			p.load.setRate(broker, count)
+		case "calls":
+			p.load.print()
 		default:
-			p.burst(count, client.HoldOptions{Try: command == "try"})
+			p.burst(command, count)
 		}
 		p.answer()
 	}
@@ -80,12 +90,23 @@ func (p *program) hold(count int) {
 	}
 }
 
-func (p *program) burst(count int, options client.HoldOptions) {
-	nothing := func(context.Context, []*client.Ticket) error { return nil }
+func nothing(context.Context, []*client.Ticket) error { return nil }
+
+func nap(context.Context, []*client.Ticket) error {
+	<-time.After(rand.N(longestNap))
+	return nil
+}
+
+func (p *program) burst(command string, count int) {
+	options := client.HoldOptions{Try: command == "try"}
 	var calls sync.WaitGroup
 	for n := range count {
+		key, work := fmt.Sprint("order:", n), nothing
+		if command == "contend" {
+			key, work = fmt.Sprint("hot:", n%hotKeys), nap
+		}
 		calls.Go(func() {
-			err := p.broker.Hold(context.Background(), []string{fmt.Sprint("order:", n)}, options, nothing)
+			err := p.broker.Hold(context.Background(), []string{key}, options, work)
 			if err != nil {
 				p.failed.Add(1)
 			}
