@@ -39,7 +39,7 @@ type trouble struct {
 }
 
 var troubles = []trouble{
-	{"slow-disks", 1000, false, func(c *troubledCluster) { c.slowDown(c.Nodes...) }},
+	{"slow-disks", 2000, false, func(c *troubledCluster) { c.slowDown(c.Nodes...) }},
 	{"proxy-errors", 300, true, func(c *troubledCluster) { c.proxy.isFailing.Store(true) }},
 	{"slow-follower", 300, false, func(c *troubledCluster) {
 		leader := c.Leader()
