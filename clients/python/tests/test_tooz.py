@@ -1,6 +1,8 @@
+import inspect
 import json
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 import pytest
 import tooz
@@ -36,6 +38,17 @@ def test_the_lock_tests_of_tooz(server, monkeypatch):
     assert {test.id().rpartition(".")[2]: reason for test, reason in result.skipped} == {
         "test_get_lock_release_broken": "only an operator can release another client's lock"
     }
+
+
+def test_every_call_about_groups_and_elections_is_refused(coordinator):
+    supported = {"start", "stop", "heartbeat", "get_lock"}
+    methods = dict(inspect.getmembers(coordination.CoordinationDriver, inspect.isfunction))
+    others = {name for name in methods if not name.startswith("_")} - supported
+    assert {"watch_join_group", "unwatch_leave_group", "watch_elected_as_leader", "run_watchers"} <= others
+    for name in others:
+        _, *parameters = inspect.signature(methods[name]).parameters
+        with pytest.raises(tooz.NotImplemented):
+            getattr(coordinator, name)(**dict.fromkeys(parameters, mock.Mock()))
 
 
 def test_operators_are_not_told_that_a_lock_can_be_stopped(coordinator, proxy, key):

@@ -3,7 +3,7 @@
 import dataclasses
 import functools
 import threading
-from typing import Any
+from typing import Any, NoReturn
 
 import tooz
 from tooz import coordination, locking, utils
@@ -41,6 +41,14 @@ class Driver(coordination.CoordinationDriver):
 
     def get_lock(self, name: bytes | str) -> "Lock":
         return Lock(self, name.encode(errors="surrogatepass") if isinstance(name, str) else name)
+
+    def _refuse_watch(self, group_id: bytes, callback: object) -> NoReturn:
+        raise tooz.NotImplemented("the Ticketing driver supports only locks, not groups or leader elections")
+
+    # The base class refuses all other calls about groups, but would store these callbacks and never call them.
+    watch_join_group = unwatch_join_group = _refuse_watch
+    watch_leave_group = unwatch_leave_group = _refuse_watch
+    watch_elected_as_leader = unwatch_elected_as_leader = _refuse_watch
 
     def _stop(self) -> None:
         tenures = [tenure for tenure in self._tenures.copy() if not tenure.lease.inherited()]
