@@ -23,9 +23,12 @@ const (
 	commandsFile = "docs/reference/" + commandsPage + ".md"
 	// internalsPart is the part that is not for users. It is listed apart, and the search ranks it lower.
 	internalsPart = "Internals"
-	// librariesPart has a page about all libraries, and then those about single languages and frameworks.
+	// librariesPart has the commonPages, and those about single languages and frameworks.
 	librariesPart = "Lock from your code"
 )
+
+// commonPages are the addresses of the pages that are about all libraries.
+var commonPages = []string{"libraries", "library-jobs", "recipes", "switching"}
 
 // sources are the files of the manual.
 type sources struct {

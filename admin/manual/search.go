@@ -144,7 +144,7 @@ func (x *index) match(s *indexed, q *query) result {
 // isForOtherLanguage reports whether the section is about a language or framework that a query doesn't name.
 // Five pages say how to hold a lock, and would hide the one that holds for all.
 func (s *indexed) isForOtherLanguage(q *query) bool {
-	isSpecific := s.Page.Part != nil && s.Page.Part.Name == librariesPart && s.Page != s.Page.Part.Entries[0].Page
+	isSpecific := s.Page.Part != nil && s.Page.Part.Name == librariesPart && !slices.Contains(commonPages, s.Page.Address)
 	if !isSpecific {
 		return false
 	}

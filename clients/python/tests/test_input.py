@@ -258,7 +258,13 @@ def test_the_local_zone_is_never_guessed():
 
 
 @pytest.mark.parametrize(
-    "page", ["docs/libraries/libraries.md", "docs/libraries/python-library.md", "clients/python/README.md"]
+    "page",
+    [
+        "docs/libraries/libraries.md",
+        "docs/libraries/library-jobs.md",
+        "docs/libraries/python-library.md",
+        "clients/python/README.md",
+    ],
 )
 def test_the_examples_print_what_they_say(server, tmp_path, page):
     code = "".join(re.findall("```python\n(.*?)```", (ROOT / page).read_text(), re.DOTALL))

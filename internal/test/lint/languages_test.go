@@ -40,8 +40,9 @@ func TestLintPython(t *testing.T) {
 	t.Parallel()
 	bin := testenv.PythonTools(t)
 	library := filepath.Join(root, "clients/python")
-	report(t, run(t, library, bin+"/ruff", "check", "--output-format=concise"))
-	report(t, run(t, library, bin+"/ruff", "format", "--diff"))
+	const config, examples = "--config=pyproject.toml", "../../docs/examples"
+	report(t, run(t, library, bin+"/ruff", "check", config, "--output-format=concise", ".", examples))
+	report(t, run(t, library, bin+"/ruff", "format", config, "--diff", ".", examples))
 	report(t, run(t, library, bin+"/mypy"))
 }
 

@@ -40,9 +40,14 @@ func tableColumn(page string, column int) (cells []string) {
 	return cells
 }
 
-func TestTheTableOfErrorsUsesRealNames(t *testing.T) {
-	const page = "docs/libraries/libraries.md"
-	_, rest, _ := strings.Cut(documents(t)[page], "\n## What an error says about the lock\n")
+func TestTheTablesOfErrorsUseRealNames(t *testing.T) {
+	checkErrorNames(t, "docs/libraries/libraries.md", "What an error says about the lock")
+	checkErrorNames(t, "docs/libraries/library-jobs.md", "Errors of jobs")
+}
+
+// checkErrorNames checks that the libraries have the names in the table below a heading.
+func checkErrorNames(t *testing.T, page, heading string) {
+	_, rest, _ := strings.Cut(documents(t)[page], "\n## "+heading+"\n")
 	section, _, _ := strings.Cut(rest, "\n## ")
 	files := tree(t)
 	for i, library := range librarySources {

@@ -57,6 +57,7 @@ var owners = []owner{
 	{folder: "deploy/machine", suites: []string{"deploy/appliance"}},
 	{folder: "deploy/packaging"},
 	{folder: "deploy", suites: []string{deploySuite, "deploy/checks"}},
+	{folder: "docs/examples", suites: []string{"internal/test/pythontest"}},
 	{folder: "docs/libraries/schedulers.md", suites: []string{recipeSuite}},
 	{folder: "docs/libraries", suites: []string{casesSuite, "internal/test/pythontest", "internal/test/nodetest"}},
 	{folder: "docs/start", suites: []string{"cmd/ticketing"}},
@@ -75,7 +76,7 @@ var linted = map[string]*regexp.Regexp{
 	"go":         regexp.MustCompile(`\.go$|go\.(mod|sum)$|^(README|docs/.*)\.md$`),
 	"java":       regexp.MustCompile(`^clients/java/`),
 	"javascript": regexp.MustCompile(`^(web|clients/node|dashboards/display)/|^admin/api/openapi\.yaml$`),
-	"python":     regexp.MustCompile(`^clients/python/`),
+	"python":     regexp.MustCompile(`^clients/python/|^docs/examples/.*\.py$`),
 	"rust":       regexp.MustCompile(`^clients/rust/`),
 	"shell":      regexp.MustCompile(`\.sh$|^deploy/|(^|/)[^./]+$`), // scripts may have no extension
 	"workflows":  regexp.MustCompile(`^\.github/`),
