@@ -104,7 +104,8 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 	w.awaitActions()
 	w.to("/job?key=billing/eu/invoices")
 	w.awaitText("This key is not in your namespaces.")
-	w.await("!document.querySelector('.title button, .job-facts button')")
+	w.awaitActions()
+	w.await("!document.querySelector('.job-facts button:not(.copyable *)')")
 
 	w.to("/key?key=billing/ledger")
 	w.awaitActions("Stop…", "Force release…")

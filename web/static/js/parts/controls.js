@@ -24,7 +24,7 @@ export function Menu({ label = 'Actions', small = false, children }) {
     const { right, top, bottom } = opener.current.getBoundingClientRect();
     const { offsetWidth: width, offsetHeight: height } = list.current;
     const fitsBelow = bottom + height < innerHeight || top < height;
-    list.current.style.left = `${scrollX + Math.max(0, right - width)}px`;
+    list.current.style.left = `clamp(0px, ${right - width}px, 100% - ${width}px)`;
     list.current.style.top = `${scrollY + (fitsBelow ? bottom : top - height)}px`;
   };
   const chosen = (/** @type {Event} */ event) => {
