@@ -120,7 +120,9 @@ func (w *writer) sentence(words string) string {
 }
 
 // quotedCommand matches a command in running text.
-var quotedCommand = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`"((ticketing|systemctl) [^"]*)"`) })
+var quotedCommand = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`"((ticketing|systemctl) [^"]*)"`)
+})
 
 // steps fills in advice, and separates its commands.
 func (w *writer) steps(advice string) (list []apitypes.Step) {

@@ -12,7 +12,8 @@ import (
 func TestEachKindInTheHealthHasANameAndASectionOfTheManual(t *testing.T) {
 	for _, k := range Kinds() {
 		isInHealth := k.Level != Listed && k.Level != Incident
-		if k.Title == "" || isInHealth && (k.Name == "" || k.Topic == "") {
+		isClause := k.Level == Listed && k.Name == "" && k.Says != "" // it only follows another finding
+		if k.Title == "" && !isClause || isInHealth && (k.Name == "" || k.Topic == "") {
 			t.Errorf("got %+v", k)
 		}
 		if k.AllowsRestart && k.Code == "" {

@@ -37,7 +37,8 @@ var (
 
 	Displaced = add(Kind{Name: "data_directory", Level: Degraded, Notifies: true, Words: Words{
 		Title: "Data directory changed", Topic: explain.Displaced,
-		Says: "the data directory {dir} of {who} was deleted, emptied or replaced: a restart loses its locks and records",
+		Says: "the data directory {dir} of {who} was deleted, emptied or replaced: " +
+			"a restart loses its locks and records",
 		Advice: saveFirst + "stop each server, move all but .granted and .displaced out of its directory, start it, " +
 			"and run: `ticketing snapshot restore FILE`",
 	}})
@@ -46,8 +47,8 @@ var (
 	DataIsBack = add(Kind{Name: "data_returned", Level: Degraded, Notifies: true, Words: Words{
 		Title: "Earlier data is back", Topic: explain.LostRecords,
 		Says: "{who} started without its data, and its data directory {dir} now has data again",
-		Advice: "If that is the missing data, mount it on all nodes, stop them all, and then start them. They continue " +
-			"with the earlier records after a grace period of 250 s. Runs since the empty start are forgotten, so " +
+		Advice: "If that is the missing data, mount it on all nodes, stop them all, and then start them. They " +
+			"continue with the earlier records after a grace period of 250 s. Runs since the empty start are forgotten, so " +
 			"those jobs can run again.",
 	}})
 
@@ -71,7 +72,8 @@ var (
 			"this, check the data directory, and that this client has the right addresses." + endsAfterDay,
 	}})
 	OneLostGrant = Words{
-		Says: "a request referred to a lock that the server has no record of, at {last}, for the key {key}, from {client}",
+		Says: "a request referred to a lock that the server has no record of, " +
+			"at {last}, for the key {key}, from {client}",
 	}
 	InMemory = Words{
 		Advice: maybeTypo + "its locks in a restart, because it keeps them in memory. After a restart, two holders " +

@@ -6,13 +6,15 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/limits"
 )
 
-const slowCommits = "Commits are too slow for the load: check the disks. See the runbook: TicketingAdmissionLimitReached."
+const slowCommits = "Commits are too slow for the load: check the disks. " +
+	"See the runbook: TicketingAdmissionLimitReached."
 
 var (
 	refusal = Words{Title: "Limit reached", Topic: explain.Refusals}
 	quota   = Words{
 		Title: "Near a quota", Label: "near a quota", Topic: explain.Quota,
-		Says: "the namespace {namespace} has {use} of its {limit} {what}: once the quota is reached, new ones are rejected",
+		Says: "the namespace {namespace} has {use} of its {limit} {what}: " +
+			"once the quota is reached, new ones are rejected",
 	}
 )
 
@@ -62,7 +64,8 @@ var (
 			"`ticketing locks release-all{flags}`",
 	}
 	ManyConnections = Words{
-		Topic: explain.Connections, Says: "connections: {use} of {limit} are open; at the limit, new clients can't connect",
+		Topic: explain.Connections,
+		Says:  "connections: {use} of {limit} are open; at the limit, new clients can't connect",
 	}
 )
 
@@ -80,7 +83,8 @@ var RefusalCases = map[string]Words{
 		"Spread the starts of the clients, or raise max_connections: a quarter of them may be in their handshake."),
 	limits.OpenFiles: refused(explain.Connections, "limit of open files", "new connections had to wait",
 		"Raise the limit of the server's process (ulimit -n, LimitNOFILE=), and restart it."),
-	limits.HTTPConnections: refused(explain.Connections, "HTTP connection limit", "new connections or waiters were refused",
+	limits.HTTPConnections: refused(explain.Connections, "HTTP connection limit",
+		"new connections or waiters were refused",
 		"Raise http.max_connections on all nodes, or find the client that has too many: "+
 			"`ticketing connections list --all-nodes`"),
 	limits.Acquires: refused("", "acquires limit", "acquires failed as busy", slowCommits),
@@ -92,7 +96,8 @@ var RefusalCases = map[string]Words{
 		"Raise max_waiters, or find the key and its holder: `ticketing locks list --contended`"),
 	limits.Observers: refused("", "observers limit", "observers and holders that watch for a stop had to ask again",
 		"Observe fewer keys, or share one observer in each process. To see the clients: `ticketing connections list`"),
-	limits.Reports: refused("", "limit of queued reports", "reports of watched runs or declarations had to be sent again",
+	limits.Reports: refused("", "limit of queued reports",
+		"reports of watched runs or declarations had to be sent again",
 		"Commits are too slow for the reports: check the disks, or spread the starts of the jobs."),
 	limits.Jobs: refused("", "limit of job records", "new jobs were refused",
 		"Remove the records of former jobs: `ticketing jobs forget KEY`"),

@@ -25,19 +25,21 @@ var stuckLock = Words{
 // The kinds about locks, with their cases. Package stuck decides when a lock alerts.
 var (
 	Deadlock = add(Kind{
-		Name: "deadlock", Group: "deadlock", About: OfCycle, Level: Deadlocked, Notifies: true, Severe: true, Words: Words{
+		Name: "deadlock", Group: "deadlock", About: OfCycle, Level: Deadlocked, Notifies: true, Severe: true,
+		Words: Words{
 			Title: TitleDeadlock, Topic: explain.Deadlock, Prefix: "deadlock: ", Says: "{cycle}",
 			Advice: "To end it, stop " + releaseLock,
 		},
 	})
 	Stoppable = Words{
-		Advice: "To end it, ask {stoppable} to stop (`ticketing locks stop {stop}`). If that fails, end the process of " +
-			releaseLock,
+		Advice: "To end it, ask {stoppable} to stop (`ticketing locks stop {stop}`). If that fails, " +
+			"end the process of " + releaseLock,
 	}
 	MoreDeadlocks = more("deadlock", true, "deadlocks")
 
-	StuckLock      = add(Kind{Group: "queue", About: OfWaits, Role: Titles, Words: stuckLock})
-	AlertingLock   = add(Kind{Group: "queue", About: OfWaits, Role: Titles, Notifies: true, Severe: true, Words: stuckLock})
+	StuckLock    = add(Kind{Group: "queue", About: OfWaits, Role: Titles, Words: stuckLock})
+	AlertingLock = add(Kind{Group: "queue", About: OfWaits, Role: Titles, Notifies: true, Severe: true,
+		Words: stuckLock})
 	MoreStuckLocks = more("queue", false, "stuck locks")
 	// Blocked never alerts, because an election that polls looks the same.
 	Blocked = add(Kind{Group: "queue", About: OfWaits, Role: Titles, Words: Words{

@@ -44,10 +44,11 @@ var (
 		Name: "node", Group: "nodes", About: OfMember, Level: Degraded, Notifies: true, HeldFor: RestartTime,
 		Words: Words{Title: "Node not healthy", Topic: explain.NodeDown, Says: "node {node} is {state}{why}"},
 	})
-	Nonvoter = add(Kind{Name: "nonvoter", Group: "nodes", About: OfCluster, Level: Degraded, Notifies: true, Words: Words{
-		Title: "Node without a vote", Topic: explain.NodeDown, Says: "node {node} has no vote yet",
-		Advice: "Make it a voter: `ticketing members promote {node}`",
-	}})
+	Nonvoter = add(Kind{Name: "nonvoter", Group: "nodes", About: OfCluster, Level: Degraded, Notifies: true,
+		Words: Words{
+			Title: "Node without a vote", Topic: explain.NodeDown, Says: "node {node} has no vote yet",
+			Advice: "Make it a voter: `ticketing members promote {node}`",
+		}})
 	Quorum = add(Kind{Name: "quorum", Group: "nodes", About: OfCluster, Level: Degraded, Notifies: true, Words: Words{
 		Title: "No fault tolerance", Topic: explain.Quorum,
 		Says:   "{healthy} of {voters} voters are healthy: if one more fails, no locks are granted",
@@ -88,7 +89,8 @@ var (
 	}
 	AfterCrash = Words{
 		Topic: explain.PowerCut,
-		Says:  "grace period after a crash, because the data may be outdated: no locks are granted or renewed for {left}",
+		Says: "grace period after a crash, because the data may be outdated: " +
+			"no locks are granted or renewed for {left}",
 		Advice: "Wait. If the disks were rolled back to a snapshot, clients may still hold locks that the data lacks. " +
 			"If they weren't, you can end the wait: `ticketing waive-grace-period " + apitypes.Waiver + "`",
 	}
@@ -125,9 +127,10 @@ var (
 		},
 	}
 	Replaceable = Words{Advice: startNode + " If it is gone for good, " + replaceNode}
-	Starting    = Words{Says: "node {node} is starting", Advice: "Wait. It continues by itself when it has read its log."}
-	EmptyVoter  = Words{Advice: emptyVoter + replaceNode}
-	LostData    = Words{
+	Starting    = Words{Says: "node {node} is starting",
+		Advice: "Wait. It continues by itself when it has read its log."}
+	EmptyVoter = Words{Advice: emptyVoter + replaceNode}
+	LostData   = Words{
 		Says: "node {node} has lost its data",
 		Advice: emptyVoter + "replace the node when the others have a leader again. " +
 			"If most nodes have lost their data, see: `ticketing help recover`",

@@ -33,7 +33,8 @@ var (
 	}
 	OtherCopy = Words{
 		Says: "nodes {other} and {node} have files from different copies of the bundle: revisions {newest} and {has}",
-		Advice: "They may accept different tokens. Choose one copy with `ticketing generate pull BUNDLE --prefer NODE`, " +
+		Advice: "They may accept different tokens. Choose one copy with " +
+			"`ticketing generate pull BUNDLE --prefer NODE`, " +
 			"repeat the changes that it lacks, and run: `ticketing apply BUNDLE`",
 	}
 	InPods = Words{
@@ -78,7 +79,8 @@ var (
 	})
 	RulesDiffer = unconfirmed("namespaces_differ", RolloutTime, Words{
 		Title: "Namespaces differ", Topic: explain.Rules,
-		Says:   "node {node} has different namespace settings from the leader {leader}: a failover would change the rules",
+		Says: "node {node} has different namespace settings from the leader {leader}: " +
+			"a failover would change the rules",
 		Advice: "Give all nodes the same [[namespace]] sections, and reload each: `ticketing reload`",
 	})
 	ReloadFailed = add(Kind{Name: "reload", Level: Warning, Notifies: true, Words: Words{
@@ -88,7 +90,7 @@ var (
 	}})
 )
 
-// Expiries has the kinds for CAs and certificates, the worst first. Each stage has its own name, so that it alerts again.
+// Expiries has the kinds for CAs and certificates, the worst first. Each stage alerts under its own name.
 var Expiries = []Expiry{
 	expiry(certs.Expired, true), expiry(certs.Expired, false), expiry(certs.Urgent, true), expiry(certs.Urgent, false),
 	expiry(certs.Ending, true), expiry(certs.Ending, false),

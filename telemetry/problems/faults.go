@@ -128,7 +128,8 @@ func (j *judgment) splitOffFaults(symptom Symptom, harms []*Harm) (others []*Har
 		for _, s := range clustersOf(taken, symptom.pause()) {
 			own := endedIn(taken, s)
 			if symptom == Lost || isSubstantial(Timeout, own) {
-				found = append(found, j.faultEpisode(kind, own))
+				found = append(found, j.episodeOf(symptom, callsOf(own)))
+				lastOf(found).Cause.Kind = kind
 				continue
 			}
 			for _, h := range own { // too few for an episode, but they may belong to another one
@@ -137,16 +138,6 @@ func (j *judgment) splitOffFaults(symptom Symptom, harms []*Harm) (others []*Har
 		}
 	}
 	return having(""), found
-}
-
-// faultEpisode returns the episode of a fault's harms. It is over with an outage, because the server judges again.
-func (j *judgment) faultEpisode(kind CauseKind, harms []*Harm) *Episode {
-	e := j.episodeOf(harms[0].Symptom, callsOf(harms))
-	e.Cause.Kind = kind
-	if kind == Outage {
-		e.CurrentUntil = 0
-	}
-	return e
 }
 
 // markShared marks the episodes of one pattern that count only a part of a symptom's harm in their time, because they

@@ -130,6 +130,11 @@ func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 		}
 		found = append(found, e)
 	}
+	for _, e := range found {
+		if e.IsOfFault() && e.Cause.Kind == Outage { // it is over, because the server judges again
+			e.CurrentUntil = 0
+		}
+	}
 	markShared(found)
 	return found
 }

@@ -44,10 +44,13 @@ func (s *scene) wantRows(t *testing.T, now int64, want ...string) {
 func TestAChainIsFollowedOnlyIfTheHoldersWaitCoincidesWithItsHold(t *testing.T) {
 	const chain = "3 of 3 requests timed out. planner held the lock while it waited for bin:2, " +
 		"and stocktake kept one hold on bin:2 for 1 min 40 s."
-	for waitBegan, want := range map[float64]string{
-		100.01: chain,
-		99.95:  chain,                                                                  // it asked for both keys in one call
-		50:     "3 of 3 requests timed out. planner kept one hold on bin:1 for 1 min.", // another thread was already waiting
+	for waitBegan, want := range map[float64][]string{
+		100.01: {chain},
+		99.95:  {chain}, // it asked for both keys in one call
+		50: { // another thread was already waiting, so these are two problems
+			"3 of 3 requests timed out. planner kept one hold on bin:1 for 1 min.",
+			"A request waited for 1 min 50 s. stocktake kept one hold on bin:2 for 1 min 40 s.",
+		},
 	} {
 		var s scene
 		s.hold("stocktake", "bin:2", 60, 160)
@@ -56,7 +59,7 @@ func TestAChainIsFollowedOnlyIfTheHoldersWaitCoincidesWithItsHold(t *testing.T) 
 		for at := 110.0; at < 140; at += 10 {
 			s.harm(Timeout, "picker", "bin:1", at, at+5)
 		}
-		s.wantRows(t, 200, want)
+		s.wantRows(t, 200, want...)
 	}
 }
 

@@ -61,9 +61,9 @@ func inFakeTime(t *testing.T, name string, test func(*testing.T, *replay)) {
 func TestARunThatIsClearedRefutesOnlyItsOwnOverlap(t *testing.T) {
 	inFakeTime(t, "two runs at once", func(t *testing.T, r *replay) {
 		r.harm(RanAtOnce, "a", "job", 10, 10).Known = &Cause{Kind: NoLock, Token: 7}
-		r.wantOne(t, 30, NoLock, false)
+		r.wantOne(t, 30, NoLock, true)
 		r.Harms, r.Cleared = nil, map[Suspicion]bool{{RanAtOnce, 8}: true, {Overlap, 7}: true}
-		r.wantOne(t, 60, NoLock, false)
+		r.wantOne(t, 60, NoLock, true)
 		r.Cleared[Suspicion{RanAtOnce, 7}] = true
 		r.wantNone(t, 90)
 	})

@@ -36,7 +36,8 @@ func (s *scene) work(program string, clients []string, key string, from, to, int
 func (s *scene) behind(h *Hold, program string, first float64, count int) (waits []*Harm) {
 	for i := range count {
 		w := s.harm(Timeout, program, h.Key, first+float64(i), first+float64(i)+1)
-		w.Behind, w.Known = Grant{h.Token, lock.Holder{Name: h.Process}, w.To - h.From}, &Cause{WaitLimit: second}
+		w.Behind = Grant{Token: h.Token, Holder: lock.Holder{Name: h.Process}, Held: w.To - h.From}
+		w.Known = &Cause{WaitLimit: second}
 		waits = append(waits, w)
 	}
 	return waits

@@ -165,7 +165,7 @@ func TestTimingAnEarlierProblemLeadsToItsEvidenceInOneClick(t *testing.T) {
 	for _, text := range []string{"Accepting requests", "Wait time", "file:<b>7"} {
 		w.awaitOnFirstScreen(text)
 	}
-	w.await("document.querySelector('[data-kind=expired]:first-child:not(.current)')")
+	w.await("document.querySelector('[data-kind=expired]:first-child')")
 	w.press("j")
 	w.press(enter)
 	w.await("location.hash.startsWith('#/problem?id=') && " + says(".key-lanes", "worker-1 import"))

@@ -27,7 +27,8 @@ func (s *survey) addIncidents(list []*jobs.Status) {
 	}
 	describe := func(t *jobs.IncidentGroup) finding.Finding {
 		f := s.groupFinding(t, list)
-		f.Keys, f.Headline, f.Since, f.HarmSince = namesOf(t.Jobs, keyOf), t.Headline(list), beginningOf(t), beginningOf(t)
+		f.Keys, f.Headline = namesOf(t.Jobs, keyOf), t.Headline(list)
+		f.Since, f.HarmSince = beginningOf(t), beginningOf(t)
 		f.Incident = &apitypes.OpenIncident{ID: t.ID, Since: f.Since, Jobs: len(t.Jobs)}
 		return f
 	}
@@ -66,7 +67,9 @@ func entryFinding(entry string, state jobs.State, text string) finding.Finding {
 	return finding.Finding{
 		Kind: finding.EntryIncident, Subject: finding.Subject{Group: entry}, JobState: state,
 		Facts: finding.Facts{"text": text}, Links: linkTo("Show its hosts", "jobs?line="+url.QueryEscape(entry)),
-		Commands: []apitypes.Command{{Text: "Details:", Command: "ticketing jobs --match " + display.ShellWord(entry+"@")}},
+		Commands: []apitypes.Command{
+			{Text: "Details:", Command: "ticketing jobs --match " + display.ShellWord(entry+"@")},
+		},
 	}
 }
 
@@ -110,7 +113,8 @@ func failingEntryFinding(t *jobs.IncidentGroup) finding.Finding {
 // silenceFinding describes the late jobs of one or many machines. silent has a job of each that is still silent.
 func (s *survey) silenceFinding(t *jobs.IncidentGroup, silent []*jobs.Status) finding.Finding {
 	flag, f := "--machine NAME", finding.Finding{
-		Kind: finding.HostsIncident, JobState: jobs.Late, Facts: finding.Facts{"text": "machines: " + someOf(t.Machines)},
+		Kind: finding.HostsIncident, JobState: jobs.Late,
+		Facts:    finding.Facts{"text": "machines: " + someOf(t.Machines)},
 		Links:    linkTo("Show the late jobs", "jobs?state=late"),
 		Commands: []apitypes.Command{{Text: "Details:", Command: "ticketing jobs --state late"}},
 	}

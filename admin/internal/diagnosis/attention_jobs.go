@@ -111,11 +111,13 @@ func (s *survey) jobFinding(status *jobs.Status) finding.Finding {
 		}
 		f.Stop = s.stopTargetOfRun(record)
 	case j.State == jobs.Failing && j.LastFailure != nil && j.LastFailure.Token != "":
-		f.Case, f.Facts["host"], f.Facts["age"] = finding.FailedRun, j.LastFailure.Host, finding.Age(now.Sub(j.LastFailure.End))
+		f.Case, f.Facts["host"] = finding.FailedRun, j.LastFailure.Host
+		f.Facts["age"] = finding.Age(now.Sub(j.LastFailure.End))
 		f.Links = linkTo("Show the run", runPage(j.Key, j.LastFailure.Token))
 		f.Run = problems.Run{Key: j.Key, Token: record.LastFailure.Token}
 	case !j.State.Bad():
-		f.Case, f.Facts["now"], f.Links = finding.Recovering, j.State.Words(), linkTo("Show the job", keyPage("job", j.Key))
+		f.Case, f.Facts["now"] = finding.Recovering, j.State.Words()
+		f.Links = linkTo("Show the job", keyPage("job", j.Key))
 	default:
 		f.Links = linkTo("Show what to do", keyPage("job", j.Key))
 	}

@@ -38,7 +38,8 @@ func (s *survey) queueFinding(awaited *service.Awaited) finding.Finding {
 	f := finding.Finding{Kind: finding.LongWait, Links: linkTo("Show the queue", keyPage("key", k.Key))}
 	f.Keys, f.Client, f.Programs = []string{k.Key}, grouping.Client(w.Holder), []string{grouping.ProgramOf(w.Holder)}
 	f.Facts = finding.Facts{
-		"waiter": finding.Name(nameOf(w.Holder)), "waited": finding.Age(w.Waited), "waiters": max(1, k.Waiters), "why": "",
+		"waiter": finding.Name(nameOf(w.Holder)), "waited": finding.Age(w.Waited),
+		"waiters": max(1, k.Waiters), "why": "",
 	}
 	if w.Cause.Kind != "" {
 		f.Facts["why"] = " because " + w.Cause.String()

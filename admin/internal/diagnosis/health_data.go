@@ -87,7 +87,8 @@ func (x *examination) addLostGrants() {
 	}
 	f := x.add(finding.LostGrants, "", finding.Facts{
 		"count": sum.Count, "first": finding.Clock(sum.First), "last": finding.Clock(sum.Last),
-		"client": strconv.Quote(sum.Client), "key": finding.Private{Fact: strconv.Quote(sum.Key), Public: finding.Hidden},
+		"client": strconv.Quote(sum.Client),
+		"key":    finding.Private{Fact: strconv.Quote(sum.Key), Public: finding.Hidden},
 	})
 	if sum.Count == 1 {
 		f.Case = finding.OneLostGrant

@@ -44,7 +44,8 @@ func (x *examination) addBundleProblems() {
 func (x *examination) addDisagreement() {
 	if x.DisagreedFor >= maxDisagreement {
 		others := strings.Join(x.Disagreeing, ", ")
-		x.add(finding.CredentialsDiffer, "", finding.Facts{"node": x.State.ID, "others": others, "lasted": x.DisagreedFor})
+		facts := finding.Facts{"node": x.State.ID, "others": others, "lasted": x.DisagreedFor}
+		x.add(finding.CredentialsDiffer, "", facts)
 	}
 }
 

@@ -55,7 +55,7 @@ func (e *Evidence) addJobs(in *problems.Input, v *review) {
 	}
 }
 
-// wasJob reports whether a key is a job, or was one until an admin removed its record. Plain locks can have outcomes too.
+// wasJob reports whether a key is a job, or was one until an admin forgot it. Plain locks can have outcomes too.
 func (v *review) wasJob(key string) bool {
 	forgets := func(a action) bool { return a.Action == "forget-job" && a.key == key }
 	return v.past.Jobs[key] != nil || slices.ContainsFunc(v.actions, forgets)

@@ -98,14 +98,16 @@ func (l *Listing) faults() []*problems.Problem {
 
 func isPartOf(part, whole problems.Part) bool {
 	f, of := part[0].Fact, whole[0].Fact
-	comesWithOutages := f.Kind == problems.KindNode || f.Kind == problems.KindStall || f.Kind == problems.KindCommits || f.Place == problems.FailedHandshake
+	comesWithOutages := f.Kind == problems.KindNode || f.Kind == problems.KindStall || f.Kind == problems.KindCommits ||
+		f.Place == problems.FailedHandshake
 	isOwnStall := f.Kind == problems.KindStall && f.Where == of.Where
 	isAtOtherTime := func(c problems.Count) bool {
 		return !slices.ContainsFunc(whole.Counts(), func(w problems.Count) bool {
 			return c.From >= w.From-sameTime && c.To <= w.To+sameTime
 		})
 	}
-	return (of.Kind == problems.KindOutage && comesWithOutages || isOwnStall) && !slices.ContainsFunc(part.Counts(), isAtOtherTime)
+	mayBePart := of.Kind == problems.KindOutage && comesWithOutages || isOwnStall
+	return mayBePart && !slices.ContainsFunc(part.Counts(), isAtOtherTime)
 }
 
 // withoutFaults returns what remains of a judged problem beside the faults, or nil. Safety findings and jobs keep

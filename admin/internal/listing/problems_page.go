@@ -50,8 +50,8 @@ func (s *Sources) Page(id string, during units.Span, open finding.List, now unit
 	return p
 }
 
-// presentOf returns the list's row if a link's finding is open, or its problem goes on. Otherwise it has what remains of
-// the linked problem beside other open findings, which may be nothing. So no link shows another job's trouble.
+// presentOf returns the list's row if a link's finding is open, or its problem goes on. Otherwise it has what remains
+// of the linked problem beside other open findings, which may be nothing. So no link shows another job's trouble.
 func (l *Listing) presentOf(id string, linked *problems.Problem, rows []Problem) Problem {
 	isNamed := func(f *finding.Finding) bool {
 		return !isAside(f) && (idOf(f) == id || f.Kind.About == finding.OfJob && namesJob(id, f.Key()))
@@ -116,7 +116,7 @@ func isRecordOf(id string, e *problems.Episode) bool {
 	}
 }
 
-// namesJob reports whether an ID is that of any finding of a job. Links in old notifications also have an incident's ID.
+// namesJob reports whether an ID is that of any finding of a job. Old notifications also have an incident's ID.
 func namesJob(id, key string) bool {
 	_, rest, _ := strings.Cut(id, "/")
 	place, isOfKey := strings.CutSuffix(rest, "job/"+key)

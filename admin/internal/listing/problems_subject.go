@@ -53,15 +53,16 @@ func hasKey(keys []string, wanted string) bool {
 }
 
 func (p *Problem) isOfNodes() bool {
-	return p.Kind == problems.KindOutage || p.Kind == problems.KindNode || p.Findings.Has((*finding.Finding).IsAboutNodes)
+	return p.Kind == problems.KindOutage || p.Kind == problems.KindNode ||
+		p.Findings.Has((*finding.Finding).IsAboutNodes)
 }
 
 func (p *Problem) area() string {
 	switch {
 	case p.Kind == finding.BadJob.Group, p.Findings.Has(isOfJobs):
 		return AreaJobs
-	case p.Kind == problems.KindOutage, p.Kind == problems.KindDisk, p.Kind == problems.KindCommits: // their keys are only their victims
-		return AreaServer
+	case p.Kind == problems.KindOutage, p.Kind == problems.KindDisk, p.Kind == problems.KindCommits:
+		return AreaServer // their keys are only their victims
 	case p.Kind == finding.NearQuota.Group, len(p.Keys) > 0:
 		return AreaLocks
 	}

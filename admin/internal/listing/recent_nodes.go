@@ -192,7 +192,8 @@ func (v *review) addHandOvers() {
 		last, next := terms[i-1], terms[i]
 		o := units.Span{From: min(last.Until, next.From).Millis(), To: next.From.Millis()}
 		isListed := slices.ContainsFunc(v.found, func(e *problems.Episode) bool {
-			isOfNode := e.Fact.Kind == problems.KindOutage || e.Fact.Kind == problems.KindNode && e.Fact.Where == last.Node
+			isOfNode := e.Fact.Kind == problems.KindOutage ||
+				e.Fact.Kind == problems.KindNode && e.Fact.Where == last.Node
 			return isOfNode && e.HappenedIn(units.Span{From: o.From, To: o.To + units.MillisOf(plannedWithin)})
 		})
 		if !v.wasShutDown(last) || isListed {

@@ -122,7 +122,8 @@ func includes(e *problems.Episode, f *finding.Finding) bool {
 		return e.Fact != nil && e.Fact.Kind == problems.KindNode && e.Fact.Where == f.Node
 	case finding.OfLimit:
 		other, hasOther := reasons[f.Limit]
-		return e.Symptom == problems.Rejected && (e.Cause.Reason == f.Limit || hasOther && e.Cause.Reason == other.String())
+		isItsReason := e.Cause.Reason == f.Limit || hasOther && e.Cause.Reason == other.String()
+		return e.Symptom == problems.Rejected && isItsReason
 	case finding.OfNamespace:
 		return e.Symptom == problems.Rejected && e.Namespace == f.Namespace
 	}

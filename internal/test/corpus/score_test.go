@@ -19,10 +19,15 @@ type row struct {
 	AtLeast                            bool `json:"at_least"`
 	Keys, Programs                     []string
 	HasPage                            bool `json:"has_page"`
-	Concern                            *struct{ Incident *struct{} }
+	Concern                            *concern
 
 	page, lastPage *row   // what its link opened when the list was read, and at the end; nil if nothing
 	whole          string // for the row on a page, that page's JSON
+}
+
+type concern struct {
+	Severe   bool
+	Incident *struct{}
 }
 
 // text returns what a person can read in the row once it is expanded.

@@ -29,6 +29,7 @@ type workload struct {
 	background         []story // healthy traffic that the stories don't depend on
 	lead, length, tail time.Duration
 	stagger            time.Duration // between the faults of two stories
+	isWatched          bool          // the list is also read all the time
 }
 
 // world is a workload that is being played.
@@ -80,6 +81,9 @@ func (w workload) play(t *testing.T, d disturbance, seed uint64) (o outcome) {
 		begin := time.Now().Add(w.lead)
 		stages, end := w.setUp(played, d, random, &o)
 		played.noteStuckAlerts(&o.stuckAlerts)
+		if w.isWatched {
+			played.watch(begin, &o.watched)
+		}
 
 		for _, at := range w.readingTimes(begin) {
 			time.Sleep(time.Until(at))

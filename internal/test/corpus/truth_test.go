@@ -126,4 +126,5 @@ type outcome struct {
 
 	reading // the last one
 	earlier []reading
+	watched []reading // without pages
 }
