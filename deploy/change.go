@@ -35,7 +35,7 @@ func (s *Spec) applyStep() string {
 	if !s.has(TargetCompose) || s.onLoopback() {
 		return applyCommand
 	}
-	const inNetwork = `%s run --rm --no-deps -v "$(realpath DIR):/bundle:ro" %s apply /bundle`
+	const inNetwork = `%s run --rm --no-deps -v "$(realpath DIR):/bundle:ro,z" %s apply /bundle`
 	return applyCommand + "\n     From outside the containers' network: " + fmt.Sprintf(inNetwork, composeCommand("DIR"), s.Nodes[0].ID)
 }
 

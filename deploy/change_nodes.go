@@ -147,8 +147,10 @@ func (s *Spec) joinSteps(i int) []string {
 }
 
 func (s *Spec) stopStep(id string) string {
-	if s.has(TargetCompose) { // compose.yaml no longer has the service
-		return fmt.Sprintf("Stop node %s if it still runs, and never start it again: docker stop %s-%[1]s-1", id, s.Name)
+	if s.has(TargetCompose) {
+		// compose.yaml no longer has the service. A container that is only stopped would start after a reboot.
+		const step = "Stop node %s if it still runs, and never start it again: docker stop %s && docker rm %[2]s"
+		return fmt.Sprintf(step, id, s.Name+"-"+id+"-1")
 	}
 	return fmt.Sprintf("Stop node %s if it still runs, and never start it again.", id)
 }

@@ -2,6 +2,9 @@ package deploy
 
 import (
 	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -80,6 +83,9 @@ func TestReplacementSharesPortsOnlyWithANodeThatStopsFirst(t *testing.T) {
 		if !strings.HasPrefix(c.Steps[0], firstStep) || sharesPorts != (heir.Hosts == nil) {
 			t.Errorf("hosts %v: has the old ports: %v; steps: %q", heir.Hosts, sharesPorts, c.Steps)
 		}
+		if !strings.Contains(fmt.Sprint(c.Steps), "docker stop orders-b-1 && docker rm orders-b-1") {
+			t.Errorf("a reboot would start the old node: %q", c.Steps)
+		}
 	}
 }
 
@@ -103,5 +109,29 @@ func TestPortsArePublishedBeforeApplyNeedsThem(t *testing.T) {
 	apply := slices.IndexFunc(c.Steps, func(step string) bool { return strings.HasPrefix(step, applyCommand) })
 	if up < 0 || up > apply {
 		t.Errorf("steps: %q", c.Steps)
+	}
+}
+
+// An engine without root shows the user's files as root's, and maps the user's own IDs to those of a stranger.
+func TestTheReadmeChoosesTheIDsThatCanReadTheKeys(t *testing.T) {
+	s := ownPorts(publishedOn)
+	steps := regexp.MustCompile(`(?s)mkdir -p \S+/data/.*? up -d\n`).Find(render(t, s, Options{}).File(guideFile))
+	const own, root = "TICKETING_UID=1000\nTICKETING_GID=1000\n", "TICKETING_UID=0\nTICKETING_GID=0\n"
+	for info, want := range map[string]string{
+		" Security Options:\n  seccomp\n  cgroupns\n":                     own,
+		" Security Options:\n  seccomp\n  rootless\n":                     root,
+		"  rootlessNetworkCmd: pasta\n  security:\n    rootless: false\n": own,
+		"  rootlessNetworkCmd: pasta\n  security:\n    rootless: true\n":  root,
+	} {
+		const fakes = `docker() { [ "$1" != info ] || printf %s "$INFO"; }; id() { echo 1000; }; `
+		cmd := exec.CommandContext(t.Context(), "sh", "-ec", fakes+string(steps))
+		cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), "INFO="+info)
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		if got := readFile(t, cmd.Dir, s.Name, ".env"); got != want {
+			t.Errorf("%q: got %q, want %q", info, got, want)
+		}
 	}
 }

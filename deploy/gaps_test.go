@@ -108,7 +108,7 @@ func TestFormerImageWarnsOnlyInANodesService(t *testing.T) {
 
 func TestEditedComposeFileCanBeCorrectedByHand(t *testing.T) {
 	e := editBundle(t, ownPorts(publishedOn))
-	e.replace(composeFile, "unless-stopped", "always")
+	e.replace(composeFile, "restart: always", "restart: on-failure")
 	e.apply(ReplaceNode(e.load(), "b", Node{ID: "d"}, Options{Now: testTime}))
 	got := fmt.Sprint(verify(t, e.dir, testTime).Warnings)
 	if !strings.Contains(got, "lacks node d") || strings.Count(got, "still has node b") != 1 {

@@ -36,7 +36,13 @@ func TestComposeFileIsValid(t *testing.T) {
 			if aliases := service.Networks["cluster"].Aliases; !slices.Equal(aliases, n.Hosts) {
 				t.Errorf("%s: got aliases %v", n.ID, aliases)
 			}
+			if service.Restart != "always" {
+				t.Errorf("%s: Podman may not apply the policy %q after a reboot", n.ID, service.Restart)
+			}
 			for _, v := range service.Volumes {
+				if v.Bind == nil || v.Bind.SELinux != "z" {
+					t.Errorf("%s: SELinux would deny access to %s", n.ID, v.Source)
+				}
 				if strings.Contains(v.Source, "/nodes/") && (filepath.Base(v.Source) != n.ID || !v.ReadOnly) {
 					t.Errorf("%s: unexpected volume %+v", n.ID, v)
 				}

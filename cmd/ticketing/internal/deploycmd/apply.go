@@ -208,7 +208,7 @@ func outsideCompose(dir, id string) rollout.Problem {
 	return rollout.Problem{
 		Message: "Compose doesn't publish the cluster's port",
 		Hint: "If the nodes run, apply from inside their network:\n" +
-			fmt.Sprintf(`docker compose --project-directory %[1]s run --rm --no-deps -v "$(realpath %[1]s):/bundle:ro" %s apply /bundle`, dir, id),
+			fmt.Sprintf(`docker compose --project-directory %[1]s run --rm --no-deps -v "$(realpath %[1]s):/bundle:ro,z" %s apply /bundle`, dir, id),
 	}
 }
 

@@ -339,7 +339,7 @@ func TestNewComposeClusterIsPublishedOnLoopback(t *testing.T) {
 func TestRenderAndVerifyWarnOfAnEditThatKeepsAChange(t *testing.T) {
 	g := &generated{t, t.TempDir()}
 	g.mustRun("init @locks --target compose")
-	edit := strings.Replace(g.read("locks/compose.yaml"), "unless-stopped", "always", 1)
+	edit := strings.Replace(g.read("locks/compose.yaml"), "restart: always", "restart: on-failure", 1)
 	err := os.WriteFile(g.path("locks/compose.yaml"), []byte(edit), 0o644)
 	if err != nil {
 		t.Fatal(err)
