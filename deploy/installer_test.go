@@ -168,17 +168,32 @@ func TestAClientsInstallerKeepsTheModeOfItsFileAndTheProgramOfANode(t *testing.T
 }
 
 func TestAnInstallerInstallsItsPackageFirst(t *testing.T) {
-	const deb = "!<arch>\ndebian-binary"
-	m, tools := newTestMachine(t), t.TempDir()
-	const dpkg = "#!/bin/sh\n[ \"$1 $2\" = \"--root=$DESTDIR --install\" ] && ! [ -e \"$DESTDIR/etc\" ] && cp \"$3\" \"$DESTDIR/package\"\n"
-	if err := os.WriteFile(filepath.Join(tools, "dpkg"), []byte(dpkg), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("PATH", tools+string(os.PathListSeparator)+os.Getenv("PATH"))
+	for tool, c := range map[string]struct{ file, options string }{
+		"dpkg": {"!<arch>\ndebian-binary", "--install"},
+		"rpm":  {"\xed\xab\xee\xdb", "--upgrade --nosignature --replacepkgs"},
+	} {
+		m, tools := newTestMachine(t), t.TempDir()
+		program := `#!/bin/sh
+			for file; do :; done
+			[ "$*" = "--root=$DESTDIR ` + c.options + ` $file" ] && ! [ -e "$DESTDIR/etc" ] &&
+				cp "$file" "$DESTDIR/package"`
+		if err := os.WriteFile(filepath.Join(tools, tool), []byte(program), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv("PATH", tools+string(os.PathListSeparator)+os.Getenv("PATH"))
+		script := nodeInstaller(t, render(t, specOf("a", TargetDeb), Options{}), []byte(c.file))
 
-	m.mustRun(nodeInstaller(t, render(t, specOf("a", TargetDeb), Options{}), []byte(deb)), "sh")
-	if _, err := os.Stat(filepath.Join(m.root, "usr/local")); err == nil || readFile(t, m.root, "package") != deb {
-		t.Error("want the package, and no other program")
+		out, err := m.run(script[:len(script)-100], "sh")
+		written, _ := os.ReadDir(m.root)
+		if err == nil || !strings.Contains(out, "incomplete or damaged") || len(written) > 0 {
+			t.Errorf("%s: a damaged installer wrote %v: %v\n%s", tool, written, err, out)
+		}
+
+		m.mustRun(script, "sh")
+		_, err = os.Stat(filepath.Join(m.root, "usr/local"))
+		if err == nil || readFile(t, m.root, "package") != c.file {
+			t.Errorf("%s: want the package, and no other program", tool)
+		}
 	}
 }
 
