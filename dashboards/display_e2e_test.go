@@ -49,8 +49,19 @@ func (p *prometheus) answer(of panel, v view) answer {
 }
 
 // console returns the value of the hidden variable console, with which the links to the console begin.
-// Grafana applies its regex to a line of text for each series, sorts the matches, and selects the first.
+// Grafana selects the first option.
 func (p *prometheus) console(job string, at time.Time) string {
+	p.t.Helper()
+	values := p.options("console", strings.NewReplacer("$job", job), at)
+	if values == nil {
+		return ""
+	}
+	return values[0]
+}
+
+// options returns what a variable offers. Grafana applies its regex to a line of text for each series, and sorts the
+// matches.
+func (p *prometheus) options(name string, variables *strings.Replacer, at time.Time) (values []string) {
 	p.t.Helper()
 	type variable struct{ Name, Query, Regex string }
 	var overview struct{ Templating struct{ List []variable } }
@@ -59,21 +70,22 @@ func (p *prometheus) console(job string, at time.Time) string {
 		p.t.Fatal(err)
 	}
 	list := overview.Templating.List
-	v := list[slices.IndexFunc(list, func(v variable) bool { return v.Name == "console" })]
-	expr := strings.TrimPrefix(strings.ReplaceAll(v.Query, "$job", job), "query_result")
+	v := list[slices.IndexFunc(list, func(v variable) bool { return v.Name == name })]
+	expr := strings.TrimPrefix(variables.Replace(v.Query), "query_result")
 	pattern := regexp.MustCompile(strings.Trim(v.Regex, "/"))
 
-	var values []string
 	for _, s := range p.query(expr, at) {
-		line := fmt.Sprintf("{url=%q} %s %d", s.Metric["url"], s.Value[1], at.UnixMilli())
+		var labels []string
+		for label, value := range s.Metric {
+			labels = append(labels, fmt.Sprintf("%s=%q", label, value))
+		}
+		line := fmt.Sprintf("{%s} %s %d", strings.Join(labels, ","), s.Value[1], at.UnixMilli())
 		if match := pattern.FindStringSubmatch(line); match != nil {
 			values = append(values, match[1])
 		}
 	}
-	if values == nil {
-		return ""
-	}
-	return slices.Min(values)
+	slices.Sort(values)
+	return values
 }
 
 // script is a running display.cjs. All tests share it, because Grafana's library is slow to load.

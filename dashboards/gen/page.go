@@ -82,10 +82,21 @@ func place(sections []section) (placed []dashboard.PanelOrRowPanel) {
 	return placed
 }
 
+// clusterSigns are the series whose jobs the selector offers. Grafana replaces a choice that is no longer offered by
+// the first entry, so a dead cluster must stay, or its dashboard would show a healthy one instead.
+var clusterSigns = []string{
+	// It was scraped in the dashboard's time range.
+	`last_over_time(ticketing_build_info[${__range_s}s])`,
+	// The alerts watch it, even if no scrape has ever worked. They remember a vanished target for a day.
+	`last_over_time(up{job=~"ticketing.*"}[1d])`,
+	// It has another name, so only earlier scrapes show that its targets are nodes.
+	`(up and on (job) last_over_time(ticketing_build_info[1w]))`,
+}
+
 // variables returns the selectors at the top: data source and cluster. Each Prometheus job is one
 // cluster or single server. Nodes can't be selected, because only the leader knows locks and jobs.
 func variables() []dashboard.VariableModel {
-	clusters := "label_values(ticketing_build_info, job)"
+	clusters := "query_result(" + aggregate("group", "job", strings.Join(clusterSigns, " or ")) + ")"
 	return []dashboard.VariableModel{
 		{
 			Type: dashboard.VariableTypeDatasource, Name: "datasource", Label: new("Data source"), Query: &dashboard.StringOrMap{String: new("prometheus")},
@@ -96,7 +107,7 @@ func variables() []dashboard.VariableModel {
 		},
 		{
 			Type: dashboard.VariableTypeQuery, Name: "job", Label: new("Cluster"), Datasource: source(),
-			Query: &dashboard.StringOrMap{String: &clusters}, Definition: &clusters,
+			Query: &dashboard.StringOrMap{String: &clusters}, Definition: &clusters, Regex: new(`/job="([^"]+)"/`),
 			Refresh: new(dashboard.VariableRefreshOnTimeRangeChanged), Sort: new(dashboard.VariableSortAlphabeticalAsc),
 		},
 		consoleVariable(),
