@@ -1,5 +1,5 @@
-// Package systemd reports to systemd that the server has started and that it still works. Start reading
-// at Supervise.
+// Package systemd reports to systemd that the server has started and that it still works, and gives the journal
+// the level of each log line. Start reading at Supervise.
 package systemd
 
 import (

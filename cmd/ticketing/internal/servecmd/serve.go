@@ -51,7 +51,7 @@ func newServe(p *cli.Program) *cobra.Command {
 		Args:              cli.ExactArgs(),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			stderr := logqueue.New(p.Stderr)
+			stderr := logqueue.New(systemd.WithLevels(p.Stderr))
 			p.Stderr, p.AtExit = stderr, stderr.Close // the message of a failure must neither overtake the log nor hang
 			return serve(cmd.Context(), p, stderr, printLink, config.Sources{
 				File:  file,
