@@ -31,7 +31,9 @@ export type Query = (statement: string, ...values: string[]) => Promise<string[]
 
 type Driver = (statement: string, values: string[]) => PromiseLike<unknown>;
 
-const ADVICE = 'pass pg, Knex or Prisma, or a function that runs a statement, as in (sql) => tx.execute(sql)';
+const ADVICE =
+  'pass pg, Knex or Prisma (tested with version 6; version 8 is not supported), ' +
+  'or a function that runs a statement, as in (sql) => tx.execute(sql)';
 
 /** Adapts what a Fence is made from. It throws a TypeError for an unknown object. */
 export function poolQuery(pool: Database): Query {
