@@ -39,7 +39,7 @@ var (
 		Says: "{name}: {use} of {limit} are in use; at {reject}, new acquires fail as busy",
 	}})
 	NearQuota    = add(Kind{Group: "quota", About: OfNamespace, Role: Joins, Words: quota})
-	QuotaReached = add(Kind{Group: "quota", About: OfNamespace, Role: Joins, Severe: true, Words: Words{
+	QuotaReached = add(Kind{Group: "quota", About: OfNamespace, Role: Titles, Severe: true, Words: Words{
 		Title: "Quota reached", Label: "quota reached",
 	}.Or(quota)})
 	MoreQuotas = more("quota", false, "namespaces that are near a quota")
