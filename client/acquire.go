@@ -102,7 +102,8 @@ func (b *Broker) acquire(ctx context.Context, began time.Duration, trail *timeli
 // sendAcquire returns when c has its outcome. While an overloaded session holds c back, it offers c again after
 // growing pauses, and at once to the next session.
 func (b *Broker) sendAcquire(ctx context.Context, c *call) {
-	pause := holdRetryFirst
+	shortest := min(max((c.usefulUntil()-c.began)/2, time.Millisecond), holdRetryFirst)
+	pause := shortest
 	for {
 		c.fault, c.notBefore = nil, 0
 		if bad := b.submit(c); bad == nil {
@@ -114,7 +115,7 @@ func (b *Broker) sendAcquire(ctx context.Context, c *call) {
 			return
 		}
 		left := c.usefulUntil() - b.clock.mono()
-		pause = b.pause(ctx, min(pause, max(left/2, holdRetryFirst)), c.deadline, c.sess, nil)
+		pause = b.pause(ctx, min(pause, max(left/2, shortest)), c.deadline, c.sess, nil)
 		if ctx.Err() != nil {
 			c.fault = &fault{kind: ErrCancelled, cause: ctx.Err(), detail: heldBack.detail}
 			return

@@ -36,6 +36,8 @@ type backlog struct {
 	lastDelay time.Duration // of its latest answer
 	owedSince time.Duration // since when the server owes an answer and has given none, or 0
 
+	releaseDelay time.Duration // of the latest answer to a release; 0 before the first
+
 	overloadedUntil time.Duration
 	answers         int // since countedFrom; at least 1 under overload
 	countedFrom     time.Duration
@@ -74,7 +76,11 @@ func (l *backlog) noteAnswer(c *call, now time.Duration) {
 		return
 	}
 	took := max(now-c.sentAt.mono, time.Nanosecond)
-	l.roundTrip, l.lastDelay = min(cmp.Or(l.roundTrip, took), took), took
+	l.roundTrip = min(cmp.Or(l.roundTrip, took), took)
+	if c.queuesSilently() { // it needed at most two commits, and has waited for a held lock for the rest of the time
+		took = min(took, 2*l.releaseDelay)
+	}
+	l.lastDelay = took
 	showsOverload := l.size >= largeBacklog && took > l.allowedDelay(c.usefulUntil()-c.sentAt.mono)
 	if showsOverload && !l.isOverloaded(now) {
 		l.answers, l.countedFrom, l.halvedAt = 0, c.sentAt.mono, now
@@ -122,7 +128,11 @@ func (l *backlog) admits(c *call, now time.Duration) bool {
 	if hasRoom && hasTime {
 		return true
 	}
-	l.overloadedUntil = now + calmTime
+	// A low rate alone proves nothing, because the program may have been idle, or held back.
+	isStillSlow := l.lastDelay-l.roundTrip > (c.usefulUntil()-c.began)/8
+	if isStillSlow {
+		l.overloadedUntil = now + calmTime
+	}
 	return false
 }
 

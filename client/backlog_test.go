@@ -409,3 +409,77 @@ func TestReleasesThatAreGivenUpAreLogged(t *testing.T) {
 		}
 	})
 }
+
+// holdsWithin returns calls that have no grace, because their context ends after d.
+func holdsWithin(b *Broker, d time.Duration) *load {
+	return newLoad(func(key string) error {
+		ctx, cancel := context.WithTimeout(context.Background(), d)
+		defer cancel()
+		return holdBriefly(ctx, b, key, HoldOptions{})
+	})
+}
+
+// burst makes many calls at once, and returns how many have failed.
+func (o *load) burst(calls int) (failed int) {
+	before := len(o.failures)
+	o.start(calls)
+	o.running.Wait()
+	return len(o.failures) - before
+}
+
+func TestBurstsOnAHealthyServerDoNotProlongAnOverload(t *testing.T) {
+	inLab(t, func(l *lab) {
+		server := l.limitedServer(testAddr, leaderReady, 50_000)
+		b := l.broker()
+		calls := holdsWithin(b, 200*time.Millisecond)
+		calls.burst(1)
+		server.perCommit.Store(int64(2 * time.Second))
+		stalled := holdsWith(b, handlerOptions)
+		stalled.start(2 * largeBacklog)
+		l.sleep(time.Millisecond)
+		server.perCommit.Store(int64(10 * time.Millisecond))
+		stalled.running.Wait()
+		for range calmTime/time.Second + 1 {
+			calls.burst(300)
+			l.sleep(time.Second)
+		}
+		if failed := calls.burst(300); failed > 0 {
+			l.Errorf("%d calls have failed long after the stall", failed)
+		}
+	})
+}
+
+func TestWaitsThatEndWithoutAClaimAreNoOverload(t *testing.T) {
+	inLab(t, func(l *lab) {
+		server := l.limitedServer(testAddr, singleReady, 50_000)
+		server.perCommit.Store(int64(10 * time.Millisecond))
+		b := l.broker()
+		calls := holdsWithin(b, 200*time.Millisecond)
+		calls.burst(1)
+		waiters := newLoad(func(string) error {
+			_, err := b.Acquire(l.Context(), "held", time.Second, DefaultLease, 0)
+			return err
+		})
+		waiters.burst(2 * largeBacklog)
+		if failed := calls.burst(300); failed > 0 {
+			l.Errorf("%d calls for free keys have failed", failed)
+		}
+	})
+}
+
+func TestAVeryShortCallIsOfferedAgainAfterAHiccup(t *testing.T) {
+	inLab(t, func(l *lab) {
+		server := l.limitedServer(testAddr, singleReady, 50_000)
+		b := l.broker()
+		patient := holdsWith(b, HoldOptions{})
+		patient.burst(1)
+		server.perCommit.Store(int64(30 * time.Millisecond))
+		patient.start(2 * largeBacklog)
+		l.sleep(25 * time.Millisecond)
+		server.perCommit.Store(0)
+		if failed := holdsWithin(b, 50*time.Millisecond).burst(1); failed > 0 {
+			l.Error("the call has failed, although the server was back after 5 ms")
+		}
+		patient.running.Wait()
+	})
+}

@@ -223,6 +223,9 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 		c = s.b.returnToAttempt(c)
 	}
 	c.timeline.answer(now.mono)
+	if c.op != wire.OpRenew {
+		s.backlog.releaseDelay = now.mono - c.sentAt.mono
+	}
 	var f *fault
 	if r.Op == wire.OpNotCurrent {
 		f = s.notCurrent(c, r.Ext, now)

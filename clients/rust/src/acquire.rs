@@ -172,6 +172,7 @@ impl TicketBroker {
                 key: key.clone(),
                 immediate,
                 lease,
+                began,
                 deadline,
                 trace: trace.clone(),
                 claim: claim.cloned(),
@@ -209,7 +210,7 @@ impl TicketBroker {
                     let err = Error::new(ErrorKind::Indeterminate, text);
                     return Err(if why.is(ErrorKind::Protocol) { err.because(ErrorKind::Protocol) } else { err });
                 }
-                Err(Failed::HeldBack) => self.until_admitted(&session, deadline).await?,
+                Err(Failed::HeldBack) => self.until_admitted(&session, began, deadline).await?,
                 Err(Failed::Unsent) if Instant::now() >= deadline && self.cluster().release_queue.is_behind() => {
                     return Err(held_back());
                 }
@@ -224,7 +225,7 @@ impl TicketBroker {
     }
 
     /// Waits until a session that has held back an acquire would take it, or another session serves.
-    async fn until_admitted(&self, session: &Session, deadline: Instant) -> Result<(), Error> {
+    async fn until_admitted(&self, session: &Session, began: Instant, deadline: Instant) -> Result<(), Error> {
         let mut pause = FIRST_OVERLOAD_PAUSE;
         loop {
             let again = Instant::now() + pause.mul_f64(0.5 + fastrand::f64() / 2.0);
@@ -233,7 +234,7 @@ impl TicketBroker {
             if left.is_zero() {
                 return Err(held_back());
             }
-            if is_replaced || self.cluster().is_closing() || !session.holds_back(deadline) {
+            if is_replaced || self.cluster().is_closing() || !session.holds_back(began, deadline) {
                 return Ok(());
             }
             pause = (2 * pause).min(left / 2).clamp(FIRST_OVERLOAD_PAUSE, LONGEST_OVERLOAD_PAUSE);

@@ -31,6 +31,8 @@ pub(crate) struct Backlog {
     round_trip: Option<Duration>,
     /// Of its latest answer.
     last_delay: Duration,
+    /// Of the latest answer to a release.
+    pub release_delay: Duration,
     /// Since when the server owes an answer and has given none.
     owed_since: Option<Instant>,
     overload: Option<Overload>,
@@ -69,6 +71,8 @@ impl Backlog {
     pub fn note_answer(&mut self, is_unsure: bool, sent: Instant, deadline: Instant, now: Instant) {
         let took = now - sent;
         self.round_trip = Some(self.round_trip.map_or(took, |fastest| fastest.min(took)));
+        // An unsure acquire needed at most two commits, and has waited for a held lock for the rest of the time.
+        let took = if is_unsure { took.min(2 * self.release_delay) } else { took };
         self.last_delay = took;
         if self.is_large() && took > self.allowed_delay(deadline - sent) {
             let running = self.overload.take().filter(|overload| now < overload.until);
@@ -93,15 +97,15 @@ impl Backlog {
     }
 
     /// Returns how long an answer should take for an acquire with this much time left. Beyond the round trip, the
-    /// backlog may use up only a quarter of that time, because the server's rate varies, and each grant is followed by a
-    /// release.
+    /// backlog may use up only a quarter of that time, because the server's rate varies, and each grant is followed by
+    /// a release.
     fn allowed_delay(&self, left: Duration) -> Duration {
         let round_trip = self.round_trip.unwrap_or_default();
         left.checked_sub(round_trip).map_or(Duration::ZERO, |spare| round_trip + spare / 4)
     }
 
     /// Reports whether an acquire can expect its answer by the deadline.
-    pub fn admits(&mut self, deadline: Instant, now: Instant) -> bool {
+    pub fn admits(&mut self, began: Instant, deadline: Instant, now: Instant) -> bool {
         let left = deadline - now;
         let allowed = self.allowed_delay(left);
         let is_silent = self.is_large() && self.owed_since.is_some_and(|since| now - since > allowed);
@@ -119,7 +123,11 @@ impl Backlog {
         if has_room && has_time {
             return true;
         }
-        overload.until = now + CALM_TIME;
+        // A low rate alone proves nothing, because the program may have been idle, or held back.
+        let is_still_slow = self.last_delay > self.round_trip.unwrap_or_default() + (deadline - began) / 8;
+        if is_still_slow {
+            overload.until = now + CALM_TIME;
+        }
         false
     }
 }

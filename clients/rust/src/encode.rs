@@ -91,7 +91,7 @@ impl State {
             let Some(call) = self.acquires.get_mut(&owner) else {
                 continue; // withdrawn
             };
-            let is_admitted = self.backlog.admits(call.deadline, now.timer);
+            let is_admitted = self.backlog.admits(call.began, call.deadline, now.timer);
             let appended = if is_admitted { call.append(owner, now, &self.server, out) } else { Err(Failed::HeldBack) };
             if let Err(why) = appended {
                 answers.extend(self.acquires.remove(&owner).map(|call| Answer::Acquired(call, Err(why))));

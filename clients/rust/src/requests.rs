@@ -164,6 +164,7 @@ pub(crate) struct Acquire {
     /// It doesn't wait in the server's queue.
     pub immediate: bool,
     pub lease: u8,
+    pub began: Instant,
     pub deadline: Instant,
     pub trace: Option<Trace>,
     pub claim: Option<Arc<Claim>>,
@@ -579,7 +580,11 @@ impl State {
             (b'F', _) => Changed::Rejected(failure(&fields)),
             _ => return Err(unexpected(reply)),
         };
-        events.push(Event::Answer(Answer::Changed(self.sent.remove(at).expect("it was found"), outcome)));
+        let change = self.sent.remove(at).expect("it was found");
+        if !change.action.is_renewal() {
+            self.backlog.release_delay = change.sent.expect("it was sent").timer.elapsed();
+        }
+        events.push(Event::Answer(Answer::Changed(change, outcome)));
         Ok(())
     }
 

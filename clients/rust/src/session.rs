@@ -144,10 +144,10 @@ impl Session {
         }
     }
 
-    /// Reports whether an acquire with this deadline would now be held back.
-    pub fn holds_back(&self, deadline: Instant) -> bool {
+    /// Reports whether an acquire with these times would now be held back.
+    pub fn holds_back(&self, began: Instant, deadline: Instant) -> bool {
         let mut state = self.state();
-        matches!(state.phase, Phase::Open) && !state.backlog.admits(deadline, Instant::now())
+        matches!(state.phase, Phase::Open) && !state.backlog.admits(began, deadline, Instant::now())
     }
 
     /// Takes back an acquire if it was certainly not sent.

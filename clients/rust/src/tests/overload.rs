@@ -276,6 +276,45 @@ async fn waiters_without_a_claim_are_no_overload() {
     Call::Hold(SHORT_WAIT).make(&broker, "free").await.unwrap();
 }
 
+/// Makes many calls at once, and returns how long they took.
+async fn burst(broker: &TicketBroker, call: Call) -> Duration {
+    let (mut load, began) = (Load::new(broker.clone(), call), Instant::now());
+    load.start(300);
+    load.running.join_all().await.into_iter().for_each(|returned| returned.result.unwrap());
+    began.elapsed()
+}
+
+#[tokio::test(start_paused = true)]
+async fn bursts_on_a_healthy_server_do_not_prolong_an_overload() {
+    let (server, broker) = Server::start(LEADER, 50_000, 1024);
+    let short = Call::Hold(SHORT_WAIT);
+    server.model().per_commit = millis(10);
+    let usual = burst(&broker, short).await;
+    server.model().per_commit = secs(2);
+    let stall = async {
+        settle().await;
+        server.model().per_commit = millis(10);
+    };
+    tokio::join!(burst(&broker, short), stall);
+    for _ in 0..4 {
+        burst(&broker, short).await;
+        sleep(secs(1)).await;
+    }
+    assert!(burst(&broker, short).await < 2 * usual);
+}
+
+#[tokio::test(start_paused = true)]
+async fn waits_that_end_without_a_claim_are_no_overload() {
+    let (server, broker) = Server::start(SINGLE, 50_000, 1024);
+    server.model().per_commit = millis(10);
+    let usual = burst(&broker, Call::Hold(SHORT_WAIT)).await;
+    let waiters: Vec<_> = (0..64).map(|_| acquire(&broker, "held", 1)).collect();
+    for waiter in waiters {
+        waiter.await.unwrap().unwrap_err();
+    }
+    assert!(burst(&broker, Call::Hold(SHORT_WAIT)).await < 2 * usual);
+}
+
 #[tokio::test(start_paused = true)]
 async fn many_locks_survive_a_disk_that_is_suddenly_slow() {
     let (server, broker) = Server::start(LEADER, 50_000, 1024);
