@@ -87,7 +87,7 @@ func (g *growth) oldestToKeep() (index uint64, ok bool) {
 }
 
 // boundLog is the loop that makes raft take snapshots and shorten the log, by size. On a single server, it
-// also lets raft catch up, and counts the entries, because raft's own timer would rarely find it caught up.
+// also lets raft catch up, and counts the entries, because fsm.Snapshot refuses raft's own timer there.
 func (ri *raftInstance) boundLog() {
 	growth, timers := &ri.fsm.growth, ri.r.opts.Timers
 	check := time.NewTicker(timers.SnapshotInterval)

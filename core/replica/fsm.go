@@ -22,7 +22,7 @@ type fsm struct {
 	changed  func()                   // called when a member, the identity, the skipped tokens or restoring may have changed
 	learned  func(lock.Lineage) error // stores a new lineage; may be nil
 	batched  func(*lock.Machine)      // called after each batch, before its responses and without a lock; may be nil
-	isAhead  func() bool              // see directLog.isAhead; may be nil
+	isAdrift func() bool              // see directLog.isAdrift; may be nil
 	hints    *hints
 	longest  *longestLease
 	progress *atomic.Uint64 // see Replica.progress
@@ -174,7 +174,7 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	if f.failed != nil {
 		return nil, f.failed
 	}
-	if f.isAhead != nil && f.isAhead() { // raft would give the snapshot too low an index
+	if f.isAdrift != nil && f.isAdrift() { // raft could give the snapshot a wrong index
 		return nil, raft.ErrNothingNewToSnapshot
 	}
 	// A snapshot would lack the staged parts, or the cause of the grace period.

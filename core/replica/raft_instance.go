@@ -204,7 +204,7 @@ func (ri *raftInstance) open() error {
 	}
 	ri.fsm = newFSM(r.opts.Observer, ri.fail, ri.leadership.poke)
 	ri.fsm.hints, ri.fsm.progress, ri.fsm.learned = &r.hints, &r.progress, r.learnLineage
-	ri.fsm.batched, ri.fsm.longest, ri.fsm.isAhead = ri.recordReached, &r.alive.longest, ri.direct.isAhead
+	ri.fsm.batched, ri.fsm.longest, ri.fsm.isAdrift = ri.recordReached, &r.alive.longest, ri.direct.isAdrift
 	notify := make(chan bool)
 	cfg := r.raftConfig()
 	cfg.NotifyCh = notify

@@ -9,8 +9,8 @@ import (
 )
 
 // A single server's entry is committed as soon as it is on its own disk. So the proposing loop stores and applies it
-// directly, without waking raft's goroutines. Raft catches up later: it gets one barrier for each of those entries, which
-// advances its indexes, but reaches neither the disk nor the machine.
+// directly, without waking raft's goroutines. Raft catches up later: it gets one barrier for each of those entries,
+// which advances its indexes, but reaches neither the disk nor the machine.
 //
 // Invariant: the log on disk is the one that raft would have written, so a restart needs none of this code.
 //
@@ -38,8 +38,7 @@ type directLog struct {
 // StoreLogs stores raft's entries, except for the barriers of a catch-up.
 func (d *directLog) StoreLogs(logs []*raft.Log) error {
 	written := d.written.Load()
-	isInTurn := written == 0 || d.pauses.Load() > 0
-	if logs[0].Index > written && isInTurn {
+	if logs[0].Index > written && d.isRaftsTurn() {
 		return d.LogStore.StoreLogs(logs)
 	}
 	for _, l := range logs {
@@ -57,8 +56,12 @@ func (d *directLog) StoreLog(l *raft.Log) error { return d.StoreLogs([]*raft.Log
 // IsMonotonic reports whether the store rejects gaps.
 func (d *directLog) IsMonotonic() bool { return isMonotonic(d.LogStore) }
 
-// isAhead reports whether the machine may have entries that raft hasn't counted yet.
-func (d *directLog) isAhead() bool { return d.passed.Load() < d.written.Load() }
+// isAdrift reports whether the machine and raft may be at different entries. A catch-up alone doesn't rule that out: it
+// can overtake a direct commit that is stored, but not applied yet.
+func (d *directLog) isAdrift() bool { return !d.isRaftsTurn() || d.passed.Load() < d.written.Load() }
+
+// isRaftsTurn reports whether direct commits are paused, or haven't begun.
+func (d *directLog) isRaftsTurn() bool { return d.written.Load() == 0 || d.pauses.Load() > 0 }
 
 // pause waits for the running direct commit, and allows no other until the caller calls resume.
 func (d *directLog) pause() (resume func()) {
@@ -82,8 +85,8 @@ func (ri *raftInstance) commitDirectly(data []byte) (response any) {
 	}
 
 	index := max(d.written.Load(), ri.raft.LastIndex()) + 1
-	entry := &raft.Log{Index: index, Term: ri.raft.CurrentTerm(), Type: raft.LogCommand, Data: data, AppendedAt: time.Now()}
-	batch := []*raft.Log{entry}
+	term := ri.raft.CurrentTerm()
+	batch := []*raft.Log{{Index: index, Term: term, Type: raft.LogCommand, Data: data, AppendedAt: time.Now()}}
 	err := d.LogStore.StoreLogs(batch)
 	if err != nil {
 		return err // logStore ends the raft instance

@@ -68,6 +68,25 @@ func TestASnapshotAfterDirectCommitsHasTheirIndex(t *testing.T) {
 	})
 }
 
+// Raft's own timer can ask for a snapshot at any moment. A restart would lose the entry that such a snapshot lacks.
+func TestNoSnapshotWhileACatchUpHasOvertakenTheMachine(t *testing.T) {
+	onDirectCommits(t, func(s *site, ri *raftInstance) {
+		d := ri.direct
+		d.committing.Lock() // a direct commit that is held up before it applies its entry
+		defer d.committing.Unlock()
+		entry := &raft.Log{Index: d.written.Load() + 1, Term: ri.raft.CurrentTerm()}
+		entry.Data = lock.AppendEntry(nil, &lock.Entry{})
+		s.must(d.LogStore.StoreLog(entry))
+		d.written.Store(entry.Index)
+
+		s.must(ri.catchUpRaft())
+		err := ri.raft.Snapshot().Error()
+		if !errors.Is(err, raft.ErrNothingNewToSnapshot) {
+			s.t.Errorf("got %v for a snapshot of entry %d at entry %d", err, entry.Index, ri.fsm.applied.Load())
+		}
+	})
+}
+
 func TestAnEntryThatBypassesTheCatchUpEndsTheRaftInstance(t *testing.T) {
 	for _, hasCaughtUp := range []bool{false, true} {
 		onDirectCommits(t, func(s *site, ri *raftInstance) {

@@ -29,7 +29,7 @@ func (ri *raftInstance) linger() bool {
 	return ri.awaitInput(lingerTime)
 }
 
-// awaitInput reads input as soon as there is some. It returns false if neither input nor an entry has come within limit.
+// awaitInput reads input as soon as there is some. It returns false if neither input nor an entry came within limit.
 func (ri *raftInstance) awaitInput(limit time.Duration) bool {
 	if time.Since(ri.yielded) > yieldInterval {
 		runtime.Gosched()
