@@ -63,7 +63,7 @@ func (s *Server) decideRenewals(ctx context.Context, t *task) []entry {
 	if len(b.own) == len(b.sources) {
 		return b.results
 	}
-	return b.collect(ctx)
+	return b.collect(ctx, s.Service)
 }
 
 // join finds the source of each entry, and offers the batch's own entries to later ones. The caller must call finish
@@ -120,8 +120,9 @@ func (c *copies) finish(b *renewalBatch) {
 	close(b.decided)
 }
 
-// collect returns the results of all entries. Those that aren't decided when ctx ends are unknown.
-func (b *renewalBatch) collect(ctx context.Context) []entry {
+// collect returns the results of all entries. Those that aren't decided when ctx ends are unknown. So is a borrowed
+// success that a release or a stop has outdated, because its client must learn of those from its next renewal.
+func (b *renewalBatch) collect(ctx context.Context, locks *service.Service) []entry {
 	for lender := range b.lenders {
 		select {
 		case <-lender.decided:
@@ -130,8 +131,13 @@ func (b *renewalBatch) collect(ctx context.Context) []entry {
 	}
 	entries := make([]entry, len(b.sources))
 	for i, from := range b.sources {
-		if isClosed(from.batch.decided) {
-			e := from.batch.results[from.index]
+		if !isClosed(from.batch.decided) {
+			continue
+		}
+		e := from.batch.results[from.index]
+		isBorrowedSuccess := from.batch != b && e.answer.Outcome == service.Renewed
+		isOutdated := isBorrowedSuccess && locks.HasNews(e.key, e.token, e.answer.Ext.Stop)
+		if !isOutdated {
 			submitted := from.batch.arrived.Add(e.delay)
 			entries[i] = e.olderBy(b.arrived.Sub(submitted))
 		}

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -61,6 +62,34 @@ func TestCopyThatIsLaterThanItsLeaseIsNotConfirmed(t *testing.T) {
 		log.commitsUntil(first, late)
 		late.want(503, "code=unknown")
 	})
+}
+
+func TestCopyConfirmsNothingThatChangedBeforeItWasSent(t *testing.T) {
+	for name, change := range map[string]func(s *service.Service){
+		"forced release":  func(s *service.Service) { s.ForceRelease("other", 2, func(bool, error) {}) },
+		"waiting release": func(s *service.Service) { s.Evict("other", 2) },
+		"stop":            func(s *service.Service) { s.Stop("other", 2, "ana", "it hangs", 0, func(error) {}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withSlowCommits(t, func(n *testNode, log *slowLog) {
+				grant := n.post("acquire", `{"key": "other", "stoppable": true}`)
+				log.commitsUntil(grant)
+				grant.want(200, "token=2")
+				const changed = `{"key": "other", "token": "2"}`
+				others := slices.Repeat([]string{firstEntry}, maxBatchEntries-1)
+				first := n.post("renew", batchOf(append([]string{changed}, others...)...))
+				log.commitOne()
+
+				change(n.service)
+				log.commitOne()
+				log.commitOne()
+				late := n.post("renew", batchOf(changed, firstEntry))
+				log.commitsUntil(first, late)
+				first.wantCodes(map[string]int{codeOK: maxBatchEntries})
+				late.wantCodes(map[string]int{codeUnknown: 1, codeOK: 1})
+			})
+		})
+	}
 }
 
 func TestCopyOfAReservationsRenewalHasLessTimeLeft(t *testing.T) {

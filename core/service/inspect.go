@@ -18,6 +18,19 @@ func (s *Service) Key(key string) Key {
 	return s.view(key)
 }
 
+// HasNews reports whether a renewal would tell a holder more than its last one: that its grant has ended or is being
+// evicted, or that it should stop. A node that doesn't serve has no news.
+func (s *Service) HasNews(key string, token uint64, knowsOfStop bool) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.role.serves() {
+		return false
+	}
+	g, exists := s.table.grant(key, token)
+	hasEnded := !exists || s.evictions.find(key, token) != nil
+	return hasEnded || g.Stop != nil && !knowsOfStop
+}
+
 // Views calls each with the current state of the given keys. It holds the lock for at most maxRound
 // keys at a time, and not while each runs.
 func (s *Service) Views(keys []string, each func(Key)) {
