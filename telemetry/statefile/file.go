@@ -128,7 +128,7 @@ func (f *File) run() {
 		pause, more, err := f.step()
 		if errors.Is(err, errTooLarge) && f.out != nil { // a rewrite makes room
 			f.closeOutput()
-			continue
+			pause, more, err = savePause, true, nil
 		}
 		f.report(err)
 		if err != nil {
