@@ -18,7 +18,7 @@ const (
 	DefaultAdminPort = 5280
 	// DefaultClusterPort is the TCP port for the other nodes of a cluster.
 	DefaultClusterPort = 5226
-	// DefaultHTTPPort is the usual TCP port of the HTTP API for locks, which is off by default.
+	// DefaultHTTPPort is the usual TCP port of the HTTP API for locks.
 	DefaultHTTPPort = 5227
 )
 

@@ -52,7 +52,7 @@ func TestOnlyABareServerOpensTheHTTPAPIByItself(t *testing.T) {
 		"a data directory": {Sources{Flags: map[string]string{"data-dir": "data"}}, "127.0.0.1:5227", true},
 		"a lock port":      {Sources{Flags: map[string]string{"listen": "127.0.0.1:5225"}}, "", false},
 		"a console":        {Sources{Flags: map[string]string{"admin-listen": "127.0.0.1:1"}}, "", false},
-		"its own address":  {Sources{Flags: map[string]string{"http-listen": "127.0.0.1:5227"}}, "127.0.0.1:5227", false},
+		"its own address":  {Sources{Flags: map[string]string{"http-listen": "127.0.0.1:1"}}, "127.0.0.1:1", false},
 		"a cluster":        {Sources{Flags: map[string]string{"cluster-node-id": "a"}}, "", false},
 		"an empty file":    {Sources{File: filepath.Join(t.TempDir(), "ticketing.toml"), Data: []byte{}}, "", false},
 	} {

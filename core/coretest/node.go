@@ -158,7 +158,8 @@ func (n *Node) openStores(run int) (*replica.Stores, error) {
 	if s.Repair != nil {
 		n.cluster.Network.events.count("starts with a torn tail")
 	}
-	if !n.destroyed.Load() && !n.cluster.config.single { // the rules know only the current cluster, and its vote requests
+	// The rules know only the current cluster, and its vote requests.
+	if !n.destroyed.Load() && !n.cluster.config.single {
 		n.cluster.Network.rules.opened(n.claimedAddr(), s.Stable)
 	}
 	return s, nil

@@ -41,7 +41,8 @@ func TestSimulations(t *testing.T) {
 func TestSimulationsOfASingleServer(t *testing.T) {
 	seed := envNumber(t, "SEED", 1)
 	for i := range envNumber(t, "SINGLE_RUNS", defaultRuns) {
-		t.Run(strconv.FormatUint(seed+i, 10), func(t *testing.T) { simulate(t, singleSimulation(seed+i), map[string]int{}) })
+		s := singleSimulation(seed + i)
+		t.Run(strconv.FormatUint(seed+i, 10), func(t *testing.T) { simulate(t, s, map[string]int{}) })
 	}
 }
 

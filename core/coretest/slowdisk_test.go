@@ -247,7 +247,7 @@ func TestATransferWaitsForTheLeadersSlowWrite(t *testing.T) {
 func TestSlowLeadersBreakNoRule(t *testing.T) {
 	seed, total := envNumber(t, "SEED", 1), map[string]int{}
 	for i := range envNumber(t, "RUNS", 1) {
-		s := DefaultSimulation(seed + i)
+		s := clusterSimulation(seed + i)
 		s.Faults = []Fault{{"very slow disk of the leader, or else of", slowLeader}}
 		simulate(t, s, total)
 	}

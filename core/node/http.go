@@ -23,8 +23,8 @@ func (n *Node) listenHTTP(ctx context.Context, cfg *config.Config) (err error) {
 	}
 	n.httpListener, err = server.Listen(ctx, cfg.HTTP.Listen)
 	if err != nil && cfg.HTTPIsOptional() {
-		n.log.Warn("cannot serve the HTTP API, which Python, Java and Node.js need; choose another port with --http-listen",
-			"error", err)
+		n.log.Warn("cannot serve the HTTP API, which Python, Java and Node.js need; "+
+			"choose another port with --http-listen", "error", err)
 		return nil
 	}
 	return err

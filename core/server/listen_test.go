@@ -15,7 +15,8 @@ func TestCheckAddressFailsLikeListen(t *testing.T) {
 	defer taken.Close()
 	_, port, _ := net.SplitHostPort(taken.Addr().String())
 	const foreign = "192.0.2.1:5225"
-	for _, addr := range []string{"127.0.0.1:" + port, ":" + port, "0.0.0.0:" + port, "127.0.0.1:0", foreign, "no port"} {
+	addrs := []string{"127.0.0.1:" + port, ":" + port, "0.0.0.0:" + port, "127.0.0.1:0", foreign, "no port"}
+	for _, addr := range addrs {
 		got := CheckAddress(t.Context(), addr)
 		listener, want := Listen(t.Context(), addr)
 		if want == nil {
