@@ -94,7 +94,7 @@ func (a *historyRoutes) currentHolds(q *history.Query, now units.Millis) (list [
 		}
 		for i := range grants {
 			g := &grants[i]
-			held := units.MillisOf(g.HeldFor)
+			held := units.MillisOf(a.Memory.History.RealAge(g.Token, g.HeldFor))
 			isInRange := now-held <= q.Until.Millis() && now >= q.Since.Millis()
 			hasClient := q.Client == nil || q.Client(g.Holder)
 			if isInRange && hasClient {

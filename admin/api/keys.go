@@ -115,8 +115,10 @@ func (a *lockRoutes) key(w http.ResponseWriter, r *http.Request) error {
 	formOf := func(g *service.Key) table.Form {
 		f := a.reader.formOf(g)
 		f.Releasing = a.Locks.Evicts(key, g.Token)
-		if !f.Releasing {
-			f.ReleaseAbandoned = int64(abandoned[f.Token])
+		for _, release := range abandoned {
+			if !f.Releasing && wasSelected(key, g, release.Target) {
+				f.ReleaseAbandoned = max(f.ReleaseAbandoned, int64(release.At))
+			}
 		}
 		return f
 	}

@@ -62,29 +62,37 @@ func TestReleaseAllSaysWhenOnlyAConnectionIdentifiesTheHolder(t *testing.T) {
 }
 
 func TestAKeyShowsAWaitingReleaseAndWhenItWasAbandoned(t *testing.T) {
+	testAbandonedRelease(t, "force-release", `{"key":"k","token":"100","reason":"why"}`)
+	testAbandonedRelease(t, "release-all", `{"prefix":"k","up_to_token":"100","reason":"why"}`)
+}
+
+func testAbandonedRelease(t *testing.T, action, body string) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		c, _ := w.session()
 		w.acquire(c, "k", 0)
-		var before, waiting, after apitypes.KeyDetails
+		var before, waiting, after, other apitypes.KeyDetails
 		w.get("/key?key=k", &before)
-		w.act("force-release", `{"key":"k","token":"100","reason":"why"}`)
+		w.act(action, body)
 		time.Sleep(time.Second)
 		w.get("/key?key=k", &waiting)
 
 		next := newWorld(t) // it has the grant and the history, but not the release
 		c, _ = next.session()
 		next.acquire(c, "k", 0)
+		next.acquire(c, "k2", 0)
 		next.api.Memory.History = w.stores.History
 		now := time.Now()
 		w.stores.History.Served(history.Term{Node: "b", From: units.UnixMicros(now), Until: units.UnixMicros(now)})
 		next.get("/key?key=k", &after)
+		next.get("/key?key=k2", &other)
 
 		if before.Row.Releasing || !waiting.Row.Releasing || !waiting.Holders[0].Releasing || after.Row.Releasing {
 			t.Errorf("got %+v, then %+v, and then %+v", before.Row, waiting.Row, after.Row)
 		}
-		if waiting.Row.ReleaseAbandoned != 0 || after.Row.ReleaseAbandoned != now.UnixMilli() {
-			t.Errorf("abandoned at %d, and then at %d", waiting.Row.ReleaseAbandoned, after.Row.ReleaseAbandoned)
+		got := [3]int64{waiting.Row.ReleaseAbandoned, after.Row.ReleaseAbandoned, other.Row.ReleaseAbandoned}
+		if got != [3]int64{0, now.UnixMilli(), 0} {
+			t.Errorf("%s was abandoned at %d", action, got)
 		}
 	})
 }
@@ -101,5 +109,6 @@ func TestAGrantAgesDuringAnOutage(t *testing.T) {
 		for _, path := range []string{"/key?key=k", "/keys", "/overview"} {
 			wantAll(t, w.as(access.Admin, http.MethodGet, path, "").Body.String(), `"held_for_ms":6000`)
 		}
+		wantAll(t, w.as(access.Admin, http.MethodGet, "/holds?key=k", "").Body.String(), `"held_ms":6000`)
 	})
 }

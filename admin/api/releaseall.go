@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
@@ -72,6 +73,16 @@ func (a *lockRoutes) eachSelected(s selection, each func(*service.Key)) (exclude
 		}
 	})
 	return excluded
+}
+
+// wasSelected reports whether a past release, of one lock or of many, certainly included a grant. Its parameters don't
+// tell which holders had a client token, or which keys a team was denied.
+func wasSelected(key string, g *service.Key, target map[string]string) bool {
+	highest, _ := strconv.ParseUint(target["up_to_token"], 10, 64) // 0 for one lock
+	hasKey := strings.HasPrefix(key, target["prefix"]) && target["excluded"] == ""
+	hasClient := target["client"] == "" || isClient(g.Holder, target["client"])
+	isOneOfMany := hasKey && hasClient && g.Token <= highest && !g.Reserved
+	return g.Held && (isOneOfMany || target["token"] == decimal(g.Token))
 }
 
 func (a *lockRoutes) releasePreview(w http.ResponseWriter, r *http.Request) error {

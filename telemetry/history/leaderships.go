@@ -2,7 +2,6 @@ package history
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
@@ -18,24 +17,30 @@ func (s *Store) Terms() []Term {
 	return slices.Clone(s.leaderships)
 }
 
-// AbandonedReleases returns the Unix times at which a restart or a failover ended the waits of a key's forced releases,
-// by fencing token. Only a leader knows which releases wait, so the next one renews those grants again.
-func (s *Store) AbandonedReleases(key string) map[string]units.Millis {
+// AbandonedRelease is a forced release that was waiting for its holders when a leadership ended.
+type AbandonedRelease struct {
+	Target map[string]string // the action's parameters
+	At     units.Millis      // the Unix time at which the next leadership began
+}
+
+// AbandonedReleases returns those of a key, and those of several keys. Only a leader knows which releases wait, so the
+// next one renews their grants again.
+func (s *Store) AbandonedReleases(key string) (list []AbandonedRelease) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ends := map[string]units.Millis{}
 	for _, e := range s.log.events[failureRoom] {
-		if e.Key != key || e.Kind != events.Action {
+		if e.Kind != events.Action || e.Key != key && e.Key != "" {
 			continue
 		}
 		action := e.Operator.Complete(e.Text)
-		next := slices.IndexFunc(s.leaderships, func(t Term) bool { return t.From > e.At })
-		if action.Action == "force-release" && action.Outcome == "pending" && next >= 0 {
-			token := strings.TrimPrefix(action.Target, "token ")
-			ends[token] = max(ends[token], s.leaderships[next].From.Millis())
+		if action.Outcome != "pending" { // only releases can be
+			continue
+		}
+		if next := slices.IndexFunc(s.leaderships, func(t Term) bool { return t.From > e.At }); next >= 0 {
+			list = append(list, AbandonedRelease{action.Fields(), s.leaderships[next].From.Millis()})
 		}
 	}
-	return ends
+	return list
 }
 
 // explainLeaders adds the reason to the events of leaders that took over because of a slow disk. Only the previous leader knows

@@ -161,6 +161,7 @@ func TestForcedReleaseWaitsForTheHolder(t *testing.T) {
 	w.keepScreenshot("release")
 	w.button("Release lock")
 	w.await(`/Waiting up to \d+ s for the work to stop/.test(document.querySelector('dialog').innerText)`)
+	w.await(says("[data-release]", "A forced release is waiting"))
 	w.keepScreenshot("release-waiting")
 	if err := ticket.Release(t.Context()); err != nil {
 		t.Fatal(err)
