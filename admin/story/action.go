@@ -82,7 +82,7 @@ func OfAction(o events.Operator, at units.Millis) apitypes.Words {
 	w := say("action", notable, who+" "+d.did+" "+what+sequel, when(o.Reason != "", "Reason: “"+o.Reason+"”."))
 	switch o.Outcome {
 	case audit.Pending:
-		w.Text = who + " began to " + d.does + " " + what + ", which waited for the work to stop"
+		w.Text = who + " began to " + d.does + " " + what + ", but the work had to stop first"
 	case audit.Rejected:
 		w.Text = attempt + ", which was rejected"
 	case audit.Unknown:

@@ -102,14 +102,19 @@ func ofServer(e *event) words {
 	node := when(e.Client != "", "Node "+e.Client)
 	switch events.Kind(e.Kind) {
 	case events.Outage:
-		return say("outage", bad, "No locks were granted"+lasting, sentence(e.Text), victimsText(e.Outage))
+		why := sentence(e.Text)
+		if strings.HasPrefix(why, "the ") { // otherwise, a node's ID comes first
+			why = problems.Capitalized(why)
+		}
+		return say("outage", bad, "No locks were granted"+lasting, why, victimsText(e.Outage))
 	case events.Deadlock:
 		cycle := (&history.Event{Text: e.Text}).CycleText()
 		return say("deadlock", bad, "Clients waited for each other"+lasting, sentence(cycle))
 	case events.DeadlockEnded:
 		return say("deadlock ended", good, "A deadlock ended after "+length)
 	case events.NodeDown:
-		return say("node down", bad, node+" was down"+lasting, when(e.Text != "", "It was "+sentence(e.Text)))
+		state := cmp.Or(when(e.Ongoing, " has been down for "+length), " was down"+lasting)
+		return say("node down", bad, node+state, when(e.Text != "", "It was "+sentence(e.Text)))
 	case events.NodeUp:
 		return say("node up", good, node+" is back after "+length)
 	case events.NodeRemoved:

@@ -29,6 +29,7 @@ func TestEventsInWords(t *testing.T) {
 		event
 		want string // the beginning
 	}{
+		{event{Kind: "outage", Text: "the server stopped"}, "outage/bad: No locks were granted for 12 s. The server"},
 		{event{Kind: "granted"}, "granted/: web got the lock."},
 		{event{Kind: "granted", Waited: 2000, Cause: noLeader, Holder: restock},
 			"granted/warn: web waited 2 s because there was no leader."},

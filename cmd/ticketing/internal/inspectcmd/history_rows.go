@@ -17,16 +17,8 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
-// eventName returns the server's title for an event. An older server has none.
-func eventName(e *apitypes.TimelineEvent) string {
-	return cmp.Or(e.Words.Title, strings.ReplaceAll(e.Kind, "_", " "))
-}
-
 // details returns the last column of an event: the server's words, and the settings of its grant.
 func details(e *apitypes.TimelineEvent) string {
-	if e.Words.Text == "" {
-		return cmp.Or(e.Client, e.Address)
-	}
 	text := e.Words.Text
 	settings := view.GrantFacts(&events.Details{Slots: e.Slots, Note: e.Note})
 	if e.Cooldown > 0 {
@@ -55,7 +47,7 @@ type folding func([]apitypes.TimelineEvent) []repeats
 func foldNeighbors(list []apitypes.TimelineEvent) (rows []repeats) {
 	var previous []string
 	for _, e := range slices.Backward(list) {
-		cells := []string{eventName(&e), e.Key, details(&e)}
+		cells := []string{e.Words.Title, e.Key, details(&e)}
 		if !slices.Equal(cells, previous) {
 			rows = append(rows, nil)
 		}
@@ -69,7 +61,7 @@ func foldNeighbors(list []apitypes.TimelineEvent) (rows []repeats) {
 func foldByKey(list []apitypes.TimelineEvent) (rows []repeats) {
 	places := map[[5]string]int{}
 	for _, e := range slices.Backward(list) {
-		subject := [5]string{eventName(&e), e.Key, clientOf(&e), e.Text, fmt.Sprint(e.ExitCode, e.Signal)}
+		subject := [5]string{e.Words.Title, e.Key, clientOf(&e), e.Text, fmt.Sprint(e.ExitCode, e.Signal)}
 		if e.Cause != nil {
 			subject[3] = fmt.Sprint(e.Cause.Kind, " ", grouping.Program(e.Cause.Client))
 		}
@@ -106,7 +98,7 @@ func (r repeats) cells(at func(ago units.Millis) string) []string {
 	if len(r) > 1 {
 		text = strings.TrimSuffix(fmt.Sprintf("%d times since %s; %s", len(r), at(first.Ago), text), "; ")
 	}
-	return []string{at(last.Ago), eventName(first), cmp.Or(first.Key, "-"), text}
+	return []string{at(last.Ago), first.Words.Title, cmp.Or(first.Key, "-"), text}
 }
 
 // An eventTable prints events, which have the newest first. at formats a time in ms before now.
@@ -119,7 +111,7 @@ func archiveTable(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago
 	fmt.Fprintln(w, "TIME\tEVENT\tKEY\tCLIENT\tADDRESS\tDETAILS")
 	for _, e := range slices.Backward(list) {
 		fmt.Fprint(w, at(e.Ago))
-		for _, cell := range []string{eventName(&e), e.Key, e.Client, e.Address, details(&e)} {
+		for _, cell := range []string{e.Words.Title, e.Key, e.Client, e.Address, details(&e)} {
 			fmt.Fprint(w, "\t", cli.Printable(cmp.Or(cell, "-")))
 		}
 		fmt.Fprintln(w)

@@ -38,7 +38,6 @@ func TestHistoryText(t *testing.T) {
 		},
 		Minutes: []apitypes.Minute{{Released: 2, Expired: 1, MaxWait: 125_000}, {Released: 4, Succeeded: 3, Failed: 1, Timeout: 2, Busy: 1}},
 	}
-	story.Tell(all.Events)
 	all.Totals = apitypes.TotalsOf(all.Minutes, long, long)
 	some := all
 	some.CompleteSince, some.Next, some.Totals = 600_000, "x", nil
@@ -54,9 +53,9 @@ func TestHistoryPages(t *testing.T) {
 		}
 		query := fmt.Sprintf("client=web&from=%d&key=k", now-600_000)
 		n.Answers["/timeline?client=web&key=k&since=15m"] = apitypes.Timeline{Now: now}
-		n.Answers["/timeline?"+query], n.Answers["/timeline?before=5&"+query] = page("granted", "5"), page("timeout", "")
+		n.Answers["/timeline?"+query], n.Answers["/timeline?before=5&"+query] = page("granted", "5"), page("expired", "")
 		r := f.Run("history", "k", "--since", "10m", "--client", "web", "--node", "a.example:5226")
-		if r.Code != exitcode.OK || !strings.Contains(r.Stdout, "granted") || !strings.Contains(r.Stdout, "timeout") {
+		if r.Code != exitcode.OK || !strings.Contains(r.Stdout, "granted") || !strings.Contains(r.Stdout, "expired") {
 			t.Errorf("got %v", r)
 		}
 		for _, since := range []string{"0s", "31d", "-1m", "25:00"} {
@@ -112,7 +111,6 @@ func TestOutcomesAsText(t *testing.T) {
 	} {
 		week.Events = append(week.Events, apitypes.TimelineEvent{Ago: units.Millis(i) * 86400e3, Kind: "released", Key: "report", Client: "cron", HeldFor: 2000, Details: d})
 	}
-	story.Tell(week.Events)
 	clitest.Golden(t, "history-details", timelineText(&week, time.Date(2030, 5, 9, 2, 0, 0, 0, time.UTC)))
 }
 
@@ -130,7 +128,6 @@ func TestHistoryShowsGapsTriesAndOverlaps(t *testing.T) {
 			{Kind: "expired", Ago: 30_000, At: ms - 30_000, Key: "k", Client: "api", Late: late},
 		},
 	}
-	story.Tell(all.Events)
 	got := strings.Join(strings.Fields(timelineText(&all, now)), " ")
 	for _, want := range []string{
 		"incomplete from 11:58:57 to 11:59:00.", "9473 times in 48 s", "9473 failed tries, 0 timed out", "ended with an error",
@@ -156,7 +153,6 @@ func TestHistoryFoldsRepeatsInTheConsolesWords(t *testing.T) {
 	all.Events[len(all.Events)-1].ExitCode = 137
 	longKey := strings.Repeat("long/", 25)
 	all.Events = append(all.Events, apitypes.TimelineEvent{Ago: 200_000, Kind: "not_current", Key: longKey, Address: "10.0.0.1:99", Text: "release"})
-	story.Tell(all.Events)
 	now := time.Date(2030, 5, 9, 12, 0, 0, 0, time.UTC)
 	clitest.Golden(t, "history-repeats", historyText(&all, now, foldedTable(foldByKey))+"---\n"+timelineText(&all, now))
 }

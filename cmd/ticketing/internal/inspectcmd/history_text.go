@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/story"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/internal/base/units"
@@ -27,6 +28,11 @@ func timelineText(t *apitypes.Timeline, now time.Time) string {
 
 // historyText begins with the conclusion and with what is unknown. In the table, the newest event comes last, as in a log.
 func historyText(t *apitypes.Timeline, now time.Time, table eventTable) string {
+	for i := range t.Events {
+		if e := &t.Events[i]; e.Words.Title == "" { // an older server sends no words
+			e.Words = story.Of(e)
+		}
+	}
 	var b strings.Builder
 	layout := time.TimeOnly
 	if t.From.Duration() > datedSpan {

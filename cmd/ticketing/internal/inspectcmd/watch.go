@@ -8,18 +8,18 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/story"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
@@ -155,56 +155,18 @@ type eventJSON struct {
 	Dropped uint64 `json:"dropped"`
 }
 
-// shownKind returns the word for the event's kind.
-func (e *eventJSON) shownKind() events.Kind {
-	// A standby's timeout has no wait limit either.
-	didNotWait := e.WaitLimit == 0 && !e.Standby && e.Waited.Duration() < time.Second
-	switch {
-	case e.Kind == events.Interrupted: // an ordinary end of an HTTP poll; the word is that of a stopped run
-		return "waiting"
-	case e.Kind == events.Timeout && didNotWait:
-		return "failed try"
-	}
-	return e.Kind
-}
-
-// line returns the event as a line of text.
+// line returns the event as a line of text, in the words that history has for it.
 func (e *eventJSON) line(now time.Time) string {
-	var b strings.Builder
-	kind := e.shownKind()
-	fmt.Fprintf(&b, "%s  %-8s", now.Add(-e.Ago.Duration()).Format("15:04:05.000"), kind)
+	words := story.OfLive(&e.Form)
 	if e.Kind == "dropped" {
-		fmt.Fprintf(&b, "  %d events not shown: too many per second", e.Dropped)
+		words = apitypes.Words{Title: "gap", Text: fmt.Sprintf("%d events not shown: too many per second", e.Dropped)}
 	}
-	part := func(format, text string) {
-		if text != "" {
-			fmt.Fprintf(&b, format, text)
-		}
+	at := now.Add(-e.Ago.Duration()).Format("15:04:05.000")
+	text := details(&apitypes.TimelineEvent{Words: words, Details: e.Details, Cooldown: e.Cooldown})
+	cells := []string{at, fmt.Sprintf("%-9s", words.Title), e.Key, text, e.Address}
+	if e.Token != "" {
+		cells = append(cells, "token "+e.Token)
 	}
-	part("  %s", e.Key)
-	part("  token %s", e.Token)
-	part("  %s", e.Client)
-	part(" @ %s", e.Address)
-	if e.Waited > 0 {
-		part("  waited %s", e.Waited.Duration().String())
-	}
-	switch {
-	case e.Held == 0:
-	case kind == events.Watched:
-		part("  ran %s", e.Held.Duration().String())
-	default:
-		part("  held %s", e.Held.Duration().String())
-	}
-	if e.Renewed > 0 {
-		part("  renewals %s", strconv.FormatUint(e.Renewed, 10))
-	}
-	if e.Cooldown > 0 {
-		part("  cooling down for %s", e.Cooldown.Duration().String())
-	}
-	if kind == events.Watched && e.Outcome == lock.Lost.String() {
-		part("  %s", "no result")
-	}
-	part("  %s", strings.Join(view.GrantFacts(&e.Details), "  "))
-	part("  %s", e.Text)
-	return strings.ReplaceAll(cli.Printable(b.String()), "\n", `\n`)
+	cells = slices.DeleteFunc(cells, func(cell string) bool { return cell == "" })
+	return strings.ReplaceAll(cli.Printable(strings.Join(cells, "  ")), "\n", `\n`)
 }

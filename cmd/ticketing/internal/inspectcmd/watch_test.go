@@ -106,12 +106,13 @@ func TestEventLines(t *testing.T) {
 		want  string
 	}{
 		{events.Form{Kind: "granted", Key: "k", Token: "7", Client: "web", Address: "h:1", Waited: 1200},
-			"12:00:00.000  granted   k  token 7  web @ h:1  waited 1.2s"},
-		{events.Form{Kind: "expired", Ago: 250, Key: "a\rb\u202e", Token: "8", Held: 30000},
-			`11:59:59.750  expired   a\rb\u202e  token 8  held 30s`},
-		{events.Form{Kind: "renewed", Key: "k", Token: "7", Client: "web-3 report.sh[4121]", Address: "h:1", Held: 3600000, Renewed: 720},
-			"12:00:00.000  renewed   k  token 7  web-3 report.sh[4121] @ h:1  held 1h0m0s  renewals 720"},
-		{events.Form{Kind: "limit", Text: "waiters: accepting new acquires again"}, "12:00:00.000  limit     waiters: accepting new acquires again"},
+			"12:00:00.000  granted    k  web waited 1.2 s (the cause isn't recorded)  h:1  token 7"},
+		{events.Form{Kind: "expired", Ago: 250, Key: "a\rb\u202e", Token: "8", Client: "web", Held: 30000},
+			`11:59:59.750  expired    a\rb\u202e  The lock of web expired after 30 s  token 8`},
+		{events.Form{Kind: events.Interrupted, Key: "k", Client: "web", Waited: 500},
+			"12:00:00.000  still waiting  k  web has waited 500 ms"},
+		{events.Form{Kind: "limit", Text: "waiters: accepting new acquires again"},
+			"12:00:00.000  limit      waiters: accepting new acquires again"},
 	} {
 		if got := (&eventJSON{Form: test.event}).line(noon); got != test.want {
 			t.Errorf("%+v: got\n%s\nwant\n%s", test.event, got, test.want)
@@ -119,13 +120,6 @@ func TestEventLines(t *testing.T) {
 	}
 	if got := (&eventJSON{Form: events.Form{Kind: "dropped"}, Dropped: 12}).line(noon); !strings.HasSuffix(got, "  12 events not shown: too many per second") {
 		t.Errorf("dropped events: got %s", got)
-	}
-}
-
-func TestWatchDoesNotCallAPollInterrupted(t *testing.T) {
-	e := eventJSON{Form: events.Form{Kind: events.Interrupted, Key: "k", Waited: 20_000}}
-	if got := e.line(time.Now()); !strings.HasSuffix(got, "  waiting   k  waited 20s") {
-		t.Errorf("got %q", got)
 	}
 }
 
