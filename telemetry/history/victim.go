@@ -3,7 +3,6 @@ package history
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/units"
@@ -31,9 +30,6 @@ type Victim struct {
 
 // Victims returns the grants that an outage has ended, in the order of their keys. More can follow within a lease.
 func (s *Store) Victims(o Outage) []Victim { return s.Causes().Victims(o, nil) }
-
-// CauseOfLoss returns the outage that the grant with a token fell victim to, or nil.
-func (s *Store) CauseOfLoss(token uint64) *Outage { return s.Causes().victims()[token].Outage }
 
 // nameOutages sets the outage of each grant that fell victim to one, and the silence before each expiry.
 func nameOutages(list []Event, outages []Outage) {
@@ -137,18 +133,6 @@ func (e *Event) silenceBeforeEnd(outages []Outage, leasesRan bool) (s silence) {
 	}
 	s.before, s.since = unrenewed.Micros()-elapsed, e.At-at
 	return s
-}
-
-// Threatens reports whether a current grant would be a victim of an outage if it expired, or were interrupted now.
-// left is the rest of its lease.
-func (c *Causes) Threatens(o Outage, held, lease, left time.Duration) bool {
-	now := time.Now()
-	expiry := Event{At: units.UnixMicros(now.Add(left)), Kind: events.Expired, Held: units.MillisOf(held + left), Lease: units.MillisOf(lease)}
-	interruption := Event{
-		At: units.UnixMicros(now), Kind: events.Released, Held: units.MillisOf(held), Lease: units.MillisOf(lease),
-		Unrenewed: units.MillisOf(lease - left), Details: &events.Details{Outcome: lock.Interrupted.String()},
-	}
-	return o.is(expiry.lostIn(c.Outages())) || o.is(interruption.lostIn(c.Outages()))
 }
 
 // Victims is Store.Victims with the watched runs in the records of jobs.

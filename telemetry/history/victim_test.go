@@ -93,7 +93,6 @@ func TestOnlyAGrantThatAnOutageEndedIsItsVictim(t *testing.T) {
 			views := []bool{
 				first.is(l.Timeline(Query{Key: "k"}).Events[0].Outage),
 				first.is(l.Activity(ActivityQuery{To: ago(0), Limit: 1}).Events[0].Outage),
-				first.is(l.CauseOfLoss(7)),
 				len(l.Victims(first)) == 1,
 			}
 			if slices.Contains(views, !c.victim) {
@@ -101,24 +100,6 @@ func TestOnlyAGrantThatAnOutageEndedIsItsVictim(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestAGrantIsThreatenedUntilItHasClearlySurvived(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := New(mib)
-		s.served(time.Now(), []leadership{{"a", 0, 100}, {"b", 140, 200}})
-		threatened := func(left time.Duration) bool {
-			return s.Causes().Threatens(s.Outages(0)[0], time.Minute, 30*time.Second, left)
-		}
-		time.Sleep(150 * time.Second)
-		if !threatened(30 * time.Second) {
-			t.Error("its command may still be ending")
-		}
-		time.Sleep(10 * time.Second)
-		if !threatened(5*time.Second) || threatened(30*time.Second) {
-			t.Error("only a grant without a renewal is still threatened")
-		}
-	})
 }
 
 func TestAWatchedRunIsAVictimIfItReportedUntilTheOutage(t *testing.T) {

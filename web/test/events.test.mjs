@@ -1,6 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { keptPerKind, newest } from '../static/js/events.js';
+import { keptPerKind, newest, wordsOf } from '../static/js/events.js';
 
 test('frequent events do not displace rare ones', () => {
   let events = [];
@@ -11,4 +11,8 @@ test('frequent events do not displace rare ones', () => {
   assert.equal(events.filter((e) => e.event.kind === 'timeout').length, 60);
   assert.equal(events[0].second, 59);
   assert.equal(events.length, keptPerKind + 60);
+});
+
+test('an event of an older leader has only its kind', () => {
+  assert.deepEqual(wordsOf({ kind: 'node_down', client: 'b' }), { title: 'node down', text: '' });
 });

@@ -3,6 +3,7 @@ import { html } from './ui.js';
 import { Gauge, hardLimit } from './gauge.js';
 import { count } from './format.js';
 import { countedReasons, rejectionOf } from './rejections.js';
+import { Advice } from './parts/controls.js';
 import { answered, useApi } from './parts/data.js';
 import { PartHeading } from './parts/heading.js';
 import { table } from './parts/table.js';
@@ -48,7 +49,7 @@ function Rejected({ of: { rejected, totals_since: since } }) {
     columns: [
       { name: 'Reason', cell: (id) => rejectionOf(id).name },
       { name: 'Count', kind: 'num', cell: (id) => html`<b>${count(rejected[id] ?? 0)}</b>` },
-      { name: 'Description', kind: 'prose', from: 'tablet', cell: description },
+      { name: 'Description', kind: 'prose', from: 'tablet', cell: (id) => description(rejectionOf(id)) },
     ],
   });
   return html`<section class="card flush below"><header><h2>Rejected requests</h2>
@@ -56,8 +57,5 @@ function Rejected({ of: { rejected, totals_since: since } }) {
   </header>${rows}</section>`;
 }
 
-/** Says why requests were rejected and what to do, with the names of settings as code. @param {string} id */
-function description(id) {
-  const { why, advice } = rejectionOf(id);
-  return `${why} ${advice}`.split(/((?:\w+\.)?\w+_\w+)/).map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
-}
+/** @param {ReturnType<typeof rejectionOf>} reason */
+const description = ({ why, advice }) => html`<${Advice} text="${why} ${advice}" />`;

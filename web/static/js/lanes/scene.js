@@ -13,8 +13,6 @@ import { extentOf, futureOf, lanesOf, spansOf } from './layout.js';
  * @property {number} to
  * @property {number} rangeFrom where the picture would begin if it weren't fitted
  * @property {boolean} isFitted it shows only the part of its range in which the key was used
- * @property {boolean} isComplete nothing is known to be missing in the whole range
- * @property {boolean} isChartComplete nothing is known to be missing between from and to
  * @property {number} now
  * @property {number} at the time that a link points to, or 0
  * @property {number} knownUntil where the waits and holds that are ongoing end
@@ -39,9 +37,6 @@ import { extentOf, futureOf, lanesOf, spansOf } from './layout.js';
 
 /** The least of the past that a live picture shows, in ms. */
 const leastPast = 10000;
-
-/** Two answers can differ by this much about when the history began, in ms. */
-const roundingError = 10;
 
 /** After this time without a new state of the key, the picture no longer claims that anyone holds it or waits, in ms. */
 export const stateLife = 5000;
@@ -84,8 +79,6 @@ export function scenesOf(recording) {
       to,
       rangeFrom: whole[0],
       isFitted,
-      isComplete: !stored?.omitted && !gaps.some((gap) => gap[1] > whole[0] + roundingError && gap[0] < whole[1]),
-      isChartComplete: !stored?.omitted && !gaps.some(isVisible),
       now,
       knownUntil,
       isOngoing,
