@@ -29,8 +29,8 @@ type Input struct {
 	Faults     []Fault
 	Victims    map[uint64]bool // the tokens of the locks that the history knows to be lost in an outage
 	Commits    []Commit
-	Cleared    map[Suspicion]bool      // those that the records have disproved
-	Succeeded  map[string]units.Millis // by job: when its last success ended
+	Cleared    map[Suspicion]bool   // those that the records have disproved
+	Succeeded  map[string]*lock.Run // by job, its last success
 	Rollouts   []rollouts.Rollout
 	FirstSeen  map[string]units.Millis // by client
 	Earlier    []*Episode              // the stored ones that may still go on

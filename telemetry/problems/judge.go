@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
@@ -167,8 +168,12 @@ func (j *judgment) hasNarrowerHarm(e *Episode) bool {
 // timesThatCount returns when the harms of one symptom and pattern were a problem.
 func (j *judgment) timesThatCount(symptom Symptom, harms []*Harm) (times []units.Span) {
 	certain := where(harms, func(h *Harm) bool { return !h.MayBeRoutine })
+	var knownUntil units.Millis // a problem that returns counts from its first harm
 	for _, s := range clustersOf(certain, symptom.pause()) {
 		if isSubstantial(symptom, endedIn(certain, s)) {
+			knownUntil = s.To + Revisable
+		}
+		if s.From < knownUntil {
 			times = append(times, s)
 		}
 	}
@@ -262,13 +267,18 @@ func (j *judgment) episodeOf(symptom Symptom, calls []*Call) *Episode {
 }
 
 // hasRecovered reports whether a job has succeeded since one of its harms. An alert ends only after that success.
+// The waits of its runs are its harms too, but those of other programs aren't.
 func (j *judgment) hasRecovered(symptom Symptom, c *Call) bool {
 	harmed := c.To
 	if symptom == JobAlert {
 		harmed = c.From
 	}
-	isOfJob := symptom.IsOfJob() || symptom == Lost
-	return isOfJob && !symptom.isSafety() && !c.IsOpen && j.Succeeded[c.Key] >= harmed
+	success := j.Succeeded[c.Key]
+	if success == nil || units.MillisOf(success.End) < harmed || symptom.isSafety() || c.IsOpen {
+		return false
+	}
+	program := grouping.Program(grouping.Client(lock.Holder{Name: success.Holder}))
+	return symptom.IsOfJob() || symptom == Lost || symptom.IsWaiting() && c.Program == program
 }
 
 // explain returns the cause of an episode's harms.

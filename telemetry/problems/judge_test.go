@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
@@ -78,6 +79,33 @@ func TestOnlyRepeatedOrLongTimeoutsCount(t *testing.T) {
 			s.harm(Timeout, "web", "bin:1", float64(20*i), float64(20*i)+test.waited)
 		}
 		s.wantRows(t, 100, test.want...)
+	}
+}
+
+func TestTimeoutsThatReturnCountFromTheFirst(t *testing.T) {
+	for at, want := range map[float64]bool{145: true, 600: true, 1000: false} {
+		var s scene
+		for _, from := range []float64{0, 20, 40, at} {
+			s.harm(Timeout, "web", "bin:1", from, from+2)
+		}
+		s.Now = start + units.Millis(1000*at) + minute
+		found, _ := Judge(&s.Input)
+		if got := slices.ContainsFunc(found, func(e *Episode) bool { return e.IsCurrent(s.Now) }); got != want {
+			t.Errorf("after a timeout at %v s, the problem is current: %v", at, got)
+		}
+	}
+}
+
+func TestASuccessEndsOnlyTheWaitsOfItsJob(t *testing.T) {
+	for waiter, want := range map[string]bool{"backup": false, "web": true} {
+		var s scene
+		s.harm(Wait, waiter, "bin:1", 0, 30)
+		s.Now = start + minute
+		s.Succeeded = map[string]*lock.Run{"bin:1": {Holder: "backup", End: (start + 40*second).Duration()}}
+		found, _ := Judge(&s.Input)
+		if got := found[0].IsCurrent(s.Now); got != want {
+			t.Errorf("the wait of %s is current: %v", waiter, got)
+		}
 	}
 }
 

@@ -13,8 +13,8 @@ const (
 	// Name and Format identify the Store among the tables of package statefile.
 	Name   = "problems"
 	Format = 1
-	// Minor makes that format 1.2. Both additions are optional fields of causes and findings.
-	Minor = 2
+	// Minor makes that format 1.3. The additions are optional fields and values of causes and facts.
+	Minor = 3
 	// MaxFile is the limit of the file in bytes.
 	MaxFile = 32 << 20
 	// partRows is how many rows Changes returns at most.

@@ -23,9 +23,9 @@ const (
 // addJobs adds what only the jobs' records and incidents know.
 func (e *Evidence) addJobs(in *problems.Input, v *review) {
 	limit := len(in.Holds) + maxRecordedRuns
-	in.Succeeded = map[string]units.Millis{}
+	in.Succeeded = map[string]*lock.Run{}
 	for _, j := range e.past.Jobs {
-		in.Succeeded[j.Key] = units.MillisOf(j.LastSuccess.End)
+		in.Succeeded[j.Key] = &j.LastSuccess
 		e.addIncidents(in, j)
 		e.addMissed(in, j, v)
 		if units.MillisOf(j.Heard) < in.Now-problems.Lookback {

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"encoding/json"
 	"net/http"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -17,7 +19,9 @@ const (
 )
 
 // watchedByDefault has the workloads that are watched without -seeds, because each reading costs a judgment.
-var watchedByDefault = []string{"slow-pod", "leaked-lock", "full-quota", "failing-job", "recurring-fault", "standbys"}
+var watchedByDefault = []string{
+	"slow-pod", "leaked-lock", "full-quota", "failing-job", "hung-job", "recurring-fault", "standbys",
+}
 
 // With -seeds, this plays the whole corpus.
 func TestARowIsCurrentExactlyWhileItsHarmGoesOn(t *testing.T) {
@@ -63,9 +67,7 @@ func (o outcome) checkEnds(t *testing.T) {
 	}
 	for _, o.reading = range o.watched {
 		for _, r := range o.rows {
-			hasKey, lately := r.keyMatcher(), span{o.readAt.Add(-staleAfter - reportDelay), o.readAt}
-			isHarmed := o.hasHarm(lately, func(h harm) bool { return hasKey(h.key) }) // also by a lesser symptom
-			hasEnded := !isHarmed && (o.isStale(&r) || o.readAt.Sub(r.span(o.readAt).to) > staleAfter)
+			hasEnded := (o.isStale(&r) || o.readAt.Sub(r.span(o.readAt).to) > staleAfter) && !o.hasShownHarm(&r)
 			isOpen := r.Concern != nil || r.Kind == "job" && r.states(pause)
 			if r.Current && !r.Neutral && hasEnded && !isOpen {
 				t.Errorf("at %s, this is still current: %s", o.readAt.UTC().Format(time.TimeOnly), r.text())
@@ -79,12 +81,37 @@ func (o outcome) checkEnds(t *testing.T) {
 	}
 }
 
+// sequelWords has the words with which a row says that a symptom is still happening.
+var sequelWords = map[symptom]string{
+	timedOut: "timed out", refused: "failed try|rejected", waited: "wait", stoodBy: "wait",
+	lost: "without a release|by force", failed: "error|failed", missed: "take place",
+}
+
+// hasShownHarm reports whether the clients have lately had a harm that a row shows: at the row's end, or as its sequel.
+// Other harm on its keys, such as routine tries, is no excuse. Neither is the wait of a run that has since ended.
+func (o *outcome) hasShownHarm(r *row) bool {
+	hasKey, end := r.keyMatcher(), r.span(o.readAt).to
+	_, sequel, _ := strings.Cut(r.Summary, "Still happening: ")
+	present := span{o.readAt.Add(-reportDelay), o.readAt}
+	return o.hasHarm(span{present.from.Add(-staleAfter), o.readAt}, func(h harm) bool {
+		holders := h.pod.program.stage.ledger.holdersOf
+		isOver := h.symptom == stoodBy && !h.overlaps(present) && !slices.Contains(holders(present, h.key), h.pod)
+		if !hasKey(h.key) || isOver {
+			return false
+		}
+		words, hasWords := sequelWords[h.symptom]
+		return h.to.Sub(end).Abs() <= reportDelay || hasWords && regexp.MustCompile(words).MatchString(sequel)
+	})
+}
+
 // checkStaysCurrent checks that a problem that has been listed has a current row after each of its harms. A job's
 // success ends its row earlier, and so does the end of the server's own fault.
 func (o outcome) checkStaysCurrent(t *testing.T, found *truth) {
 	var last *row
+	// The story's row can have the time of the failover too, so the time alone doesn't tell them apart.
+	isOther := func(r *row) bool { return r.Neutral || o.isOfDisturbance(r) && r.explains(&o.added.cause) }
 	for _, o.reading = range o.watched {
-		about := slices.DeleteFunc(o.rowsAbout(found), func(r *row) bool { return r.Neutral || o.isOfDisturbance(r) })
+		about := slices.DeleteFunc(o.rowsAbout(found), isOther)
 		if at := slices.IndexFunc(about, func(r *row) bool { return r.Current }); at >= 0 {
 			last = about[at]
 			continue
