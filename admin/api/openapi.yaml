@@ -1148,7 +1148,9 @@ paths:
         - name: tested
           in: query
           required: false
-          schema: {type: string, enum: ["1"]}
+          schema:
+            type: string
+            enum: ["1"]
           description: "the receiver has just accepted a test from the caller, so a failed message is sent again at once"
         - name: local
           in: query
@@ -7593,7 +7595,9 @@ components:
       properties:
         trace: {type: string}
         span: {type: string}
-        gone: {type: boolean, description: "the server no longer has that trace"}
+        gone:
+          type: boolean
+          description: "the server no longer has that trace"
     Span:
       type: object
       additionalProperties: false
