@@ -2,9 +2,7 @@ package finding
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
@@ -119,14 +117,9 @@ func (w *writer) sentence(words string) string {
 	return problems.Capitalized(text)
 }
 
-// quotedCommand matches a command in running text.
-var quotedCommand = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`"((ticketing|systemctl) [^"]*)"`)
-})
-
 // steps fills in advice, and separates its commands.
 func (w *writer) steps(advice string) (list []apitypes.Step) {
-	advice = quotedCommand().ReplaceAllString(advice, "`$1`")
+	advice = strings.ReplaceAll(advice, `"`, "`")
 	for advice != "" {
 		text, rest, _ := strings.Cut(advice, "`")
 		command, rest, _ := strings.Cut(rest, "`")

@@ -4,6 +4,7 @@ package finding
 
 import (
 	"cmp"
+	"fmt"
 	"strconv"
 	"time"
 
@@ -52,6 +53,13 @@ type Subject struct {
 	Programs []string
 }
 
+// Rest returns the finding that counts those of a kind beyond a limit. what is a plural.
+func Rest(of *Kind, what string, shown, total int) Finding {
+	count := fmt.Sprint(total-shown, " more")
+	words := Words{Title: count, Label: count, Says: fmt.Sprintf("only %d of %d %s are shown", shown, total, what)}
+	return Finding{Kind: &Kind{Group: of.Group, Severe: of.Severe, Neutral: of.Neutral, Words: words}}
+}
+
 // Name identifies a finding while its words change, as in "node/b". It contains no key, and is "" for one that isn't
 // in the health.
 func (f *Finding) Name() string {
@@ -85,7 +93,7 @@ func (f *Finding) Where() string {
 func (f *Finding) IsAboutNodes() bool { return f.Kind.About == OfCluster || f.Kind.About == OfMember }
 
 // IsSevere reports whether work isn't being done.
-func (f *Finding) IsSevere() bool { return f.Kind.Severe || f.Incident != nil }
+func (f *Finding) IsSevere() bool { return f.Kind.Severe }
 
 // HeldFor returns how long the finding must last before it notifies, because planned work may have caused it.
 func (f *Finding) HeldFor() time.Duration {

@@ -25,17 +25,18 @@ func TestEachKindInTheHealthHasANameAndASectionOfTheManual(t *testing.T) {
 func TestTheConsoleGetsNoRawMaterialAndUsersTextStaysText(t *testing.T) {
 	f := Finding{Kind: &Kind{Words: Words{
 		Says:   "{who} failed for {lasted} at {at}{error}",
-		Advice: "Run `ticketing locks stop {key}`, or see \"ticketing help\".",
+		Advice: "Run `ticketing locks stop {key}`, or see \"crontab -l | ticketing crontab check\".",
 	}}, Facts: Facts{
 		"who": Name("web {key}"), "lasted": 90 * time.Second, "at": time.Unix(0, 0), "error": Original("dial tcp"),
 		"key": Private{Fact: "a`b", Public: Hidden},
 	}}
 	want := apitypes.Notice{
 		Message: "web {key} failed for 1m30s at 1970-01-01T00:00:00Z: dial tcp",
-		Hint:    "Run ticketing locks stop a`b, or see \"ticketing help\".",
+		Hint:    "Run ticketing locks stop a`b, or see \"crontab -l | ticketing crontab check\".",
 		Summary: "web {key} failed for 1 min 30 s at 00:00 UTC on 1 January 1970.", Detail: "dial tcp",
 		Advice: []apitypes.Step{
-			{Text: "Run ", Command: "ticketing locks stop a`b"}, {Text: ", or see ", Command: "ticketing help"}, {Text: "."},
+			{Text: "Run ", Command: "ticketing locks stop a`b"},
+			{Text: ", or see ", Command: "crontab -l | ticketing crontab check"}, {Text: "."},
 		},
 	}
 	want.WithoutKeys = &apitypes.Notice{Message: want.Message, Hint: strings.Replace(want.Hint, "a`b", Hidden, 1)}

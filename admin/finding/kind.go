@@ -19,8 +19,8 @@ type Kind struct {
 	Notifies      bool
 	HeldFor       time.Duration // how long planned work may cause it
 	AllowsRestart bool          // "status --can-restart" tolerates it, as it does every level below Degraded
-	Severe        bool
-	Neutral       bool // it harms nobody
+	Severe        bool          // work isn't being done
+	Neutral       bool          // it harms nobody
 }
 
 // Level says where the health lists a kind, and so decides the exit code of "ticketing status".
@@ -96,3 +96,6 @@ func add(k Kind) *Kind {
 	table = append(table, &k)
 	return &k
 }
+
+// effect returns a kind that only follows another finding, and adds a sentence to it.
+func effect(says string) *Kind { return add(Kind{Words: Words{Says: says}}) }

@@ -5,7 +5,7 @@ import (
 )
 
 func jobIncident(group string, about About, title string) *Kind {
-	return add(Kind{Group: group, About: about, Level: Incident, Notifies: true, Words: Words{
+	return add(Kind{Group: group, About: about, Level: Incident, Notifies: true, Severe: true, Words: Words{
 		Title: title, Topic: explain.Incidents, Says: "{text}",
 	}})
 }
@@ -17,12 +17,10 @@ var (
 	EntryIncident = jobIncident("line", OfJobs, "Job")
 	HostIncident  = jobIncident("machine", OfJobs, "Host")
 	HostsIncident = jobIncident("machines", OfJobs, "Hosts")
-	MoreIncidents = more("job", true, "open incidents")
 
-	BadJob      = add(Kind{Group: "job", About: OfJob, Words: JobIncident.Words})
-	MoreBadJobs = more("job", false, "jobs with a problem but no incident")
-	QueuedRuns  = add(Kind{Group: "job", Words: Words{Title: "Runs waiting", Says: "{runs} waiting for its lock"}})
-	PausedJob   = add(Kind{Group: "job", About: OfJob, Role: Remarks, Neutral: true, Words: Words{
+	BadJob     = add(Kind{Group: "job", About: OfJob, Words: JobIncident.Words})
+	QueuedRuns = effect("{runs} waiting for its lock")
+	PausedJob  = add(Kind{Group: "job", About: OfJob, Role: Remarks, Neutral: true, Words: Words{
 		Title: "Job paused", Says: "the job is paused",
 	}})
 )

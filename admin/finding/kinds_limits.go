@@ -42,7 +42,6 @@ var (
 	QuotaReached = add(Kind{Group: "quota", About: OfNamespace, Role: Titles, Severe: true, Words: Words{
 		Title: "Quota reached", Label: "quota reached",
 	}.Or(quota)})
-	MoreQuotas = more("quota", false, "namespaces that are near a quota")
 )
 
 // The cases of LimitReached and NearLimit.

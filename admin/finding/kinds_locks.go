@@ -8,13 +8,6 @@ import (
 // TitleDeadlock is the title of current and past deadlocks.
 const TitleDeadlock = "Deadlock"
 
-// more returns the kind that counts the findings beyond the attention's limit. what is a plural.
-func more(group string, isSevere bool, what string) *Kind {
-	return add(Kind{Group: group, Severe: isSevere, Words: Words{
-		Title: "{rest} more", Label: "{rest} more", Says: "only {shown} of {total} " + what + " are shown",
-	}})
-}
-
 const releaseLock = "{holder}, then release its lock: `ticketing locks release {grant}`"
 
 var stuckLock = Words{
@@ -35,12 +28,10 @@ var (
 		Advice: "To end it, ask {stoppable} to stop (`ticketing locks stop {stop}`). If that fails, " +
 			"end the process of " + releaseLock,
 	}
-	MoreDeadlocks = more("deadlock", true, "deadlocks")
 
 	StuckLock    = add(Kind{Group: "queue", About: OfWaits, Role: Titles, Words: stuckLock})
 	AlertingLock = add(Kind{Group: "queue", About: OfWaits, Role: Titles, Notifies: true, Severe: true,
 		Words: stuckLock})
-	MoreStuckLocks = more("queue", false, "stuck locks")
 	// Blocked never alerts, because an election that polls looks the same.
 	Blocked = add(Kind{Group: "queue", About: OfWaits, Role: Titles, Words: Words{
 		Title: "Timeouts behind one hold", Label: "timeouts",
@@ -59,24 +50,15 @@ var (
 		Title: "Reserved lock",
 		Says:  "{holder} has reserved the lock for another {left}, which keeps {victims} from acquiring it",
 	}})
-	MoreReserved = add(Kind{Group: "queue", Neutral: true, Words: Words{
-		Says: "only {shown} of {total} reserved locks are shown",
-	}.Or(MoreStuckLocks.Words)})
 
 	LongWait = add(Kind{Group: "queue", About: OfWaits, Role: Joins, Words: Words{
 		Title: "Long waits", Label: "{waiters} waiting", Topic: explain.Queue, Says: "{waiter} has waited {waited}{why}",
 	}})
-	MoreLongWaits = more("queue", false, "keys with a long wait")
 
-	// These only follow another finding.
-	HolderWaits = add(Kind{Group: "queue", Words: Words{
-		Says: "the holder is itself waiting, and at the end of that chain, {holder} has held {key} for {held}",
-	}})
-	Unproven = add(Kind{Group: "queue", Words: Words{
-		Says: "the server can't see whether the same tasks hold and wait, so check that these processes hang",
-	}})
-	MayBeStandby = add(Kind{Group: "queue", Words: Words{
-		Says: "if these clients are standbys, let them wait without a time limit and with a note, " +
-			"or use their library's function for elections",
-	}})
+	HolderWaits = effect("the holder is itself waiting, and at the end of that chain, " +
+		"{holder} has held {key} for {held}")
+	Unproven = effect("the server can't see whether the same tasks hold and wait, " +
+		"so check that these processes hang")
+	MayBeStandby = effect("if these clients are standbys, let them wait without a time limit and with a note, " +
+		"or use their library's function for elections")
 )

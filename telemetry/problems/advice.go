@@ -41,6 +41,7 @@ func RefusalOf(reason string) *Cause {
 	return &Cause{Kind: Refusal, Reason: reason}
 }
 
+// RejectionText explains a reason for which the server rejects requests.
 func RejectionText(reason string) string {
 	return cmp.Or(rejectionTexts[reason], "a limit was reached")
 }

@@ -33,23 +33,31 @@ func Repeatedly(n int) string {
 	return " " + Counted(n, "time")
 }
 
-// List joins the first names for a sentence, and counts the others.
-func List(names []string) string {
-	switch n := len(names); {
-	case n > maxNamed:
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), n-maxNamed)
-	case n > 1:
-		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
+// Some lists the first names, and counts the others.
+func Some(names []string, most int) string {
+	if len(names) <= most {
+		return strings.Join(names, ", ")
 	}
-	return strings.Join(names, "")
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
-// FirstOf returns the first name, and counts the others.
-func FirstOf(names []string) string {
-	if len(names) <= 1 {
-		return strings.Join(names, "")
+// List is Some for a sentence.
+func List(names []string) string {
+	if last := len(names) - 1; 0 < last && last < maxNamed {
+		return strings.Join(names[:last], ", ") + " and " + names[last]
 	}
-	return fmt.Sprintf("%s and %d more", names[0], len(names)-1)
+	return Some(names, maxNamed)
+}
+
+// FirstOf is Some for a column.
+func FirstOf(names []string) string { return Some(names, 1) }
+
+// NodeName names a node within a sentence. A single server has no ID.
+func NodeName(id string) string {
+	if id == "" {
+		return "the server"
+	}
+	return "node " + id
 }
 
 // Spoken formats a duration for a sentence: "4 min 10 s".

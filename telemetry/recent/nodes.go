@@ -131,10 +131,11 @@ func (all Slots) touches(s *Slot) bool {
 	return slices.ContainsFunc(all, func(other *Slot) bool { return max(s.number()-other.number(), other.number()-s.number()) <= 1 })
 }
 
-// episode begins the episode of some slow slots. Its link shows their last series.
-func (all Slots) episode(kind, title, node, headline string) (*problems.Episode, *problems.Fact) {
+// episode begins the episode of some slow slots. Its link shows their last series, and its headline has %s for the
+// last one's node.
+func (all Slots) episode(kind, title, headline string) (*problems.Episode, *problems.Fact) {
 	rounded := func(at units.Millis) units.Millis { return units.UnixMillis(at.Time().Truncate(SlotTime)) }
-	e, f := problems.Detected(kind, title, node, "")
+	e, f := problems.Detected(kind, title, all[len(all)-1].Node, "")
 	var starts []units.Millis // of the series
 	for _, s := range all {
 		if len(starts) == 0 || s.From-e.To > units.MillisOf(slowPause) {
@@ -142,15 +143,14 @@ func (all Slots) episode(kind, title, node, headline string) (*problems.Episode,
 		}
 		e.Add(units.Span{From: rounded(s.From), To: rounded(s.To)}, 0)
 	}
-	f.Headline = headline + problems.Repeatedly(len(starts))
+	f.Headline = fmt.Sprintf(headline, problems.NodeName(f.Place)) + problems.Repeatedly(len(starts))
 	f.LinkTo(units.Span{From: starts[len(starts)-1], To: e.To}, "Show the effect", "requests")
 	return e, f
 }
 
 func slowDisk(all, slow, slowCommits Slots) *problems.Episode {
-	node := slow[0].Node
-	e, f := slow.episode(problems.KindDisk, "Slow disk", node, "The disk of "+nodeName(node)+" was slow")
-	f.Detail = "Writes took " + syncs.figures(slow, all.of(node)) + "."
+	e, f := slow.episode(problems.KindDisk, "Slow disk", "The disk of %s was slow")
+	f.Detail = "Writes took " + syncs.figures(slow, all.of(f.Place)) + "."
 	f.Summary = f.Detail
 	meanwhile := slices.DeleteFunc(slices.Clone(slowCommits), func(s *Slot) bool { return !slow.touches(s) })
 	if len(meanwhile) == 0 { // after an hour, slow commits are the usual ones
@@ -179,12 +179,11 @@ func commitText(slow, all Slots) string {
 }
 
 func slowReplication(all, slow Slots) *problems.Episode {
-	last := slow[len(slow)-1]
-	e, f := slow.episode(problems.KindCommits, "Slow commits", last.Node, "Commits were slow on "+nodeName(last.Node))
+	e, f := slow.episode(problems.KindCommits, "Slow commits", "Commits were slow on %s")
 	f.SlowsCommits = true
 	f.Summary = "A commit took " + commits.figures(slow, all) + "."
 	f.Detail = commitText(slow, all) + " No slow disk was recorded, so check the CPU load"
-	if last.Node != "" {
+	if f.Place != "" {
 		f.Detail += " and the network between the nodes"
 	}
 	f.Detail += "."
@@ -205,7 +204,7 @@ func (all Slots) stalls() []*problems.Episode {
 		return nil
 	}
 	f.Summary = "Its process didn't run for up to " + problems.Spoken(sum.Longest) + "."
-	f.Headline = "The process of " + nodeName(all[0].Node) + " stood still" + problems.Repeatedly(sum.Count)
+	f.Headline = "The process of " + problems.NodeName(f.Place) + " stood still" + problems.Repeatedly(sum.Count)
 	f.Detail = fmt.Sprintf("It didn't run for up to %s. It may have been paused, or short of CPU time or memory.", problems.Spoken(sum.Longest))
 	f.LinkTo(e.Span, "Show the history", "history")
 	return []*problems.Episode{e}
@@ -230,14 +229,6 @@ type Gap struct {
 	OfNodes bool `json:"-"`
 }
 
-// nodeName names a node within a sentence.
-func nodeName(id string) string {
-	if id == "" {
-		return "the server"
-	}
-	return "node " + id
-}
-
 // Gaps returns for each of the nodes from when to when its slots are missing in a range. Nodes with the same times share a gap.
 // A planned restart doesn't count.
 func (all Slots) Gaps(nodes []string, from, to units.Millis) []Gap {
@@ -258,7 +249,7 @@ func (all Slots) Gaps(nodes []string, from, to units.Millis) []Gap {
 		if gap.To != 0 && names[gap] == nil {
 			gaps = append(gaps, gap)
 		}
-		names[gap] = append(names[gap], nodeName(node))
+		names[gap] = append(names[gap], problems.NodeName(node))
 	}
 	for i, gap := range gaps {
 		gaps[i].Text = "Stalls, slow disks and failed connections aren't known for " + problems.List(names[gap]) + "."

@@ -68,7 +68,7 @@ func (p *Present) Attention(within scope.Scope, allClear string) *apitypes.Atten
 
 func (s *survey) findings() finding.List {
 	s.explained = map[string]bool{}
-	s.addNodes()
+	s.addByName((*finding.Finding).IsAboutNodes)
 	s.addByName(func(f *finding.Finding) bool { return f.Kind.Level >= finding.Degraded && !f.IsAboutNodes() })
 	if s.KnowsLocks {
 		s.addDeadlocks()
@@ -84,14 +84,17 @@ func (s *survey) findings() finding.List {
 	return append(s.found.Where((*finding.Finding).IsSevere), others...)
 }
 
-// addSome adds a finding for each element of a list. Beyond a limit, one of the kind more stands for the rest.
+// addSome adds a finding for each element of a list. Beyond a limit, one finding counts the rest, which are like a kind
+// and have a plural as their name.
 func addSome[T any](
-	s *survey, list []T, limit int, describe func(T) finding.Finding, more *finding.Kind, all apitypes.PageLink,
+	s *survey, list []T, limit int, describe func(T) finding.Finding,
+	like *finding.Kind, plural string, all apitypes.PageLink,
 ) {
 	for i, element := range list {
-		if i == limit && !s.isComplete || i == maxQueues && more.Group == finding.LongWait.Group {
-			facts := finding.Facts{"shown": i, "total": len(list), "rest": len(list) - i}
-			s.found = append(s.found, finding.Finding{Kind: more, Facts: facts, Links: []apitypes.PageLink{all}})
+		if i == limit && !s.isComplete || i == maxQueues && like.About == finding.OfWaits {
+			rest := finding.Rest(like, plural, i, len(list))
+			rest.Links = []apitypes.PageLink{all}
+			s.found = append(s.found, rest)
 			return
 		}
 		s.found = append(s.found, describe(element))
@@ -103,29 +106,20 @@ func where[T any](list []T, isWanted func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(list), func(element T) bool { return !isWanted(element) })
 }
 
-// addNodes adds one finding for all nodes, because a node that is down also costs the fault tolerance or the leader.
-func (s *survey) addNodes() {
-	all := s.OfServer.Where((*finding.Finding).IsAboutNodes)
-	if all == nil {
-		return
-	}
-	first := all[0]
-	first.Effects = all[1:]
-	if s.Clustered {
-		first.Links = linkTo("Show the nodes", "cluster")
-	}
-	s.found = append(s.found, first)
-}
-
-// addByName adds some findings about the server. Those with the same name become one, as they do for a pager.
+// addByName adds some findings about the server. Those with the same name become one, as they do for a pager. So do
+// all about the nodes, because a node that is down also costs the fault tolerance or the leader.
 func (s *survey) addByName(isWanted func(*finding.Finding) bool) {
-	places := map[string]int{}
+	first := len(s.found)
 	for _, f := range s.OfServer.Where(isWanted) {
-		if place, isSeen := places[f.Name()]; isSeen {
-			s.found[place].Effects = append(s.found[place].Effects, f)
+		isSame := func(other finding.Finding) bool { return other.Name() == f.Name() || f.IsAboutNodes() }
+		if at := slices.IndexFunc(s.found[first:], isSame); at >= 0 {
+			s.found[first+at].Effects = append(s.found[first+at].Effects, f)
 			continue
 		}
-		places[f.Name()], s.found = len(s.found), append(s.found, f)
+		if f.IsAboutNodes() && s.Clustered {
+			f.Links = linkTo("Show the nodes", "cluster")
+		}
+		s.found = append(s.found, f)
 	}
 }
 
@@ -136,7 +130,7 @@ func (s *survey) addDeadlocks() {
 		s.explained[step.Holds] = true
 	}
 	all := apitypes.PageLink{Text: "Show all deadlocks", Page: "history?kind=deadlock"}
-	addSome(s, cycles, maxConcerns, s.deadlockFinding, finding.MoreDeadlocks, all)
+	addSome(s, cycles, maxConcerns, s.deadlockFinding, finding.Deadlock, "deadlocks", all)
 }
 
 // deadlockFinding offers a stop if a holder allows it, and else leads to a release.
@@ -176,7 +170,7 @@ func (s *survey) addNearQuotas() {
 	isNear := func(n apitypes.Namespace) bool { return fullness(n) >= nearQuota && s.within.Contains(n.Prefix) }
 	near := where(s.Namespaces, isNear)
 	slices.SortStableFunc(near, func(x, y apitypes.Namespace) int { return cmp.Compare(fullness(y), fullness(x)) })
-	addSome(s, near, maxConcerns, quotaFinding, finding.MoreQuotas, whoFillsIt)
+	addSome(s, near, maxConcerns, quotaFinding, finding.NearQuota, "namespaces that are near a quota", whoFillsIt)
 }
 
 func quotaFinding(n apitypes.Namespace) finding.Finding {

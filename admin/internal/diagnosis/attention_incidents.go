@@ -28,17 +28,15 @@ func (s *survey) addIncidents(list []*jobs.Status) {
 	describe := func(t *jobs.IncidentGroup) finding.Finding {
 		f := s.groupFinding(t, list)
 		f.Keys, f.Headline = namesOf(t.Jobs, keyOf), t.Headline(list)
-		f.Since, f.HarmSince = beginningOf(t), beginningOf(t)
-		f.Incident = &apitypes.OpenIncident{ID: t.ID, Since: f.Since, Jobs: len(t.Jobs)}
+		began := slices.MinFunc(t.Jobs, byBeginning).Incident.Began()
+		f.Since, f.HarmSince = began, began
+		f.Incident = &apitypes.OpenIncident{ID: t.ID, Since: began, Jobs: len(t.Jobs)}
 		return f
 	}
-	addSome(s, groups, maxIncidents, describe, finding.MoreIncidents, showJobs)
+	addSome(s, groups, maxIncidents, describe, finding.JobIncident, "open incidents", showJobs)
 }
 
-func beginningOf(t *jobs.IncidentGroup) time.Time {
-	first := slices.MinFunc(t.Jobs, func(x, y *jobs.Status) int { return x.Incident.Began().Compare(y.Incident.Began()) })
-	return first.Incident.Began()
-}
+func byBeginning(x, y *jobs.Status) int { return x.Incident.Began().Compare(y.Incident.Began()) }
 
 // groupFinding returns the details of an incident, and what to do.
 func (s *survey) groupFinding(t *jobs.IncidentGroup, list []*jobs.Status) (f finding.Finding) {

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
@@ -44,7 +44,7 @@ func (s *survey) addJobs() {
 	slices.SortFunc(others, compareUrgency)
 	others = inTurns(others, func(j *jobs.Status) []*jobs.Status { return []*jobs.Status{j} })
 	s.counts.Others = len(others)
-	addSome(s, others, maxConcerns, s.jobFinding, finding.MoreBadJobs, showJobs)
+	addSome(s, others, maxConcerns, s.jobFinding, finding.BadJob, "jobs with a problem but no incident", showJobs)
 	s.found = append(s.found, paused...)
 }
 
@@ -122,7 +122,7 @@ func (s *survey) jobFinding(status *jobs.Status) finding.Finding {
 		f.Links = linkTo("Show what to do", keyPage("job", j.Key))
 	}
 	f.Case.Topic = cmp.Or(f.Case.Topic, explain.State(string(f.JobState)))
-	if outage := s.outageBehind(status, now); outage != nil {
+	if outage := outageBehind(record, &j, now); outage != nil {
 		f.Links = append(f.Links, apitypes.PageLink{Text: "Show the outage", Page: "history?id=" + outage.ID})
 	}
 	return f
@@ -131,13 +131,13 @@ func (s *survey) jobFinding(status *jobs.Status) finding.Finding {
 func runPage(key, token string) string { return keyPage("run", key) + "&token=" + token }
 
 // outageBehind returns the outage that the newest problem of a job comes from, or nil.
-func (s *survey) outageBehind(j *jobs.Status, now time.Time) *jobs.Outage {
+func outageBehind(record *lock.Job, j *jobs.Job, now time.Time) *jobs.Outage {
 	switch {
-	case jobs.IsSlow(j.Job, now):
-	case j.State == jobs.Failing && j.Failing():
-		return jobs.Explain(jobs.RunOf(j.LastFailure, now), j.Key, s.Causes).LostIn
-	case j.State == jobs.Late && len(j.Outages) > 0:
-		for _, run := range slices.Backward(jobs.Explained(j.Job, now, s.Causes).Runs) {
+	case jobs.IsSlow(record, now):
+	case j.State == jobs.Failing && record.Failing() && j.LastFailure != nil:
+		return j.LastFailure.LostIn
+	case j.State == jobs.Late && len(record.Outages) > 0:
+		for _, run := range slices.Backward(j.Runs) {
 			if run.Outcome == jobs.OutcomeNotAsked {
 				return run.LostIn
 			}
@@ -159,10 +159,4 @@ func namesOf(list []*jobs.Status, name func(*jobs.Status) string) (names []strin
 	return names
 }
 
-// someOf lists the first names, and counts the others.
-func someOf(names []string) string {
-	if len(names) <= maxConcerns {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:maxConcerns], ", "), len(names)-maxConcerns)
-}
+func someOf(names []string) string { return problems.Some(names, maxConcerns) }

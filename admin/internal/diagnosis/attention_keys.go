@@ -29,7 +29,7 @@ func (s *survey) isOpen(key string) bool { return !s.explained[key] && s.within.
 
 func (s *survey) addQueues() {
 	long := where(s.Waits.Keys, func(k *service.Awaited) bool { return s.isOpen(k.Key.Key) && !k.Reserved })
-	addSome(s, long, maxConcerns, s.queueFinding, finding.MoreLongWaits, showQueues)
+	addSome(s, long, maxConcerns, s.queueFinding, finding.LongWait, "keys with a long wait", showQueues)
 }
 
 // queueFinding describes a queue by its longest wait, with the cause that the ledger has decided for it.

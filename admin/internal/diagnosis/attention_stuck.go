@@ -31,8 +31,8 @@ func (s *survey) addStuckLocks() {
 		}
 	}
 	all := apitypes.PageLink{Text: "Show the timeouts", Page: "history?kind=timeout"}
-	addSome(s, locks, maxConcerns, s.stuckFinding, finding.MoreStuckLocks, all)
-	addSome(s, reserved, maxConcerns, s.stuckFinding, finding.MoreReserved, showQueues)
+	addSome(s, locks, maxConcerns, s.stuckFinding, finding.StuckLock, "stuck locks", all)
+	addSome(s, reserved, maxConcerns, s.stuckFinding, finding.Reserved, "reserved locks", showQueues)
 }
 
 // hasWhole reports whether there is a cycle, and all its keys are in the scope.

@@ -49,14 +49,6 @@ func (x *examination) add(kind *finding.Kind, node string, facts finding.Facts) 
 	return &x.found[len(x.found)-1]
 }
 
-// who names a node. A single server has no ID.
-func who(id string) string {
-	if id == "" {
-		return "the server"
-	}
-	return "node " + id
-}
-
 // ownID returns "" on a single server.
 func (s *Server) ownID() string {
 	if !s.State.Clustered {

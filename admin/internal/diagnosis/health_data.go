@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // HasLostRecords reports whether the server has served, and has then started on an empty data directory.
@@ -53,7 +54,7 @@ func (x *examination) addDisplaced() {
 	}
 	isIntactVoter := func(m replica.MemberState) bool { return m.Voter && m.Displacement.Dir == "" }
 	for _, m := range members {
-		facts := finding.Facts{"node": m.ID, "who": who(m.ID), "dir": m.Displacement.Dir}
+		facts := finding.Facts{"node": m.ID, "who": problems.NodeName(m.ID), "dir": m.Displacement.Dir}
 		switch {
 		case m.Displacement.Dir == "":
 		case m.Displacement.Covered && !x.State.Records.LostAt.IsZero():
@@ -117,8 +118,8 @@ const maxQuietLead = time.Minute
 
 func (x *examination) addTokensAhead() {
 	if lead := x.State.TokenTime.Sub(x.Now); lead > maxQuietLead {
-		at := finding.Clock(x.State.TokenTime)
-		x.add(finding.TokensAhead, "", finding.Facts{"lead": lead, "who": who(x.ownID()), "at": at})
+		who, at := problems.NodeName(x.ownID()), finding.Clock(x.State.TokenTime)
+		x.add(finding.TokensAhead, "", finding.Facts{"lead": lead, "who": who, "at": at})
 	}
 }
 
@@ -130,7 +131,7 @@ func (x *examination) addLowSpace() {
 	for _, n := range nodes {
 		if n.LowSpaceDir != "" {
 			x.add(finding.LowSpace, n.id, finding.Facts{
-				"who": who(n.id), "free": n.LowSpaceMiB, "dir": n.LowSpaceDir,
+				"who": problems.NodeName(n.id), "free": n.LowSpaceMiB, "dir": n.LowSpaceDir,
 				"enough": diskspace.Enough >> 20, "reserve": diskspace.Reserve >> 20,
 			})
 		}
@@ -147,6 +148,6 @@ func (x *examination) addBackups() {
 	}
 	if x.AuditFailure != nil {
 		failure := finding.Original(x.AuditFailure.Error())
-		x.add(finding.AuditFailing, "", finding.Facts{"who": who(x.ownID()), "error": failure})
+		x.add(finding.AuditFailing, "", finding.Facts{"who": problems.NodeName(x.ownID()), "error": failure})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/finding"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // maxDisagreement is how long nodes can have different credentials before that is a problem. They do during every
@@ -62,11 +63,11 @@ func (x *examination) addDifferentRules() {
 
 func (x *examination) addFailedReloads() {
 	if x.State.ReloadFailed {
-		x.add(finding.ReloadFailed, x.ownID(), finding.Facts{"who": who(x.ownID())})
+		x.add(finding.ReloadFailed, x.ownID(), finding.Facts{"who": problems.NodeName(x.ownID())})
 	}
 	for _, m := range x.Members {
 		if m.ReloadFailed && m.ID != x.State.ID {
-			x.add(finding.ReloadFailed, m.ID, finding.Facts{"who": who(m.ID)})
+			x.add(finding.ReloadFailed, m.ID, finding.Facts{"who": problems.NodeName(m.ID)})
 		}
 	}
 }
@@ -114,7 +115,7 @@ func (x *examination) addCertificates() {
 		nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
 		whose := "nodes " + strings.Join(nodes, ", ")
 		if len(nodes) == 1 {
-			whose = who(nodes[0])
+			whose = problems.NodeName(nodes[0])
 		}
 		if len(nodes) > 0 {
 			x.add(e.Kind, "", finding.Facts{"who": whose, "at": slices.MinFunc(ends, time.Time.Compare)})
