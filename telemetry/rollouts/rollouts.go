@@ -46,23 +46,21 @@ type Rollout struct {
 	Client  string       `json:"client"` // the first new one
 }
 
-type span struct{ From, To units.Millis }
-
 // instance is what a rollout replaces: all pods of a ReplicaSet, or else one host.
 type instance struct {
-	span
+	units.Span
 	client       string // its first
 	buckets      int64  // in which it was seen
 	isReplicaSet bool
 }
 
 func (in *instance) isLongRunning() bool {
-	return in.To-in.From >= minLifetime && in.buckets >= leastBuckets
+	return in.Length() >= minLifetime && in.buckets >= leastBuckets
 }
 
 // wasGoneAt reports whether the instance had been silent for unusually long at a time.
 func (in *instance) wasGoneAt(t units.Millis) bool {
-	return t-in.To >= goneFactor*(in.To-in.From)/units.Millis(in.buckets)
+	return t-in.To >= goneFactor*in.Length()/units.Millis(in.buckets)
 }
 
 // fleet has the instances of a program.
@@ -73,7 +71,7 @@ type fleet struct {
 }
 
 // see notes that a client was active. Calls must come in the order of time.
-func (f *fleet) see(client string, during span) {
+func (f *fleet) see(client string, during units.Span) {
 	host, _, _ := strings.Cut(client, " ")
 	name := f.nameOf(host)
 	if name == "" || len(f.instances) >= maxInstances {
@@ -81,7 +79,7 @@ func (f *fleet) see(client string, during span) {
 	}
 	in := f.latest[name]
 	if in == nil || f.isRollback(in, during.From) {
-		in = &instance{span: during, client: client, buckets: 1, isReplicaSet: name != host}
+		in = &instance{Span: during, client: client, buckets: 1, isReplicaSet: name != host}
 		f.latest[name] = in
 		f.instances = append(f.instances, in)
 	}
@@ -94,9 +92,6 @@ func (f *fleet) see(client string, during span) {
 func (f *fleet) nameOf(host string) string {
 	if name, known := f.names[host]; known {
 		return name
-	}
-	if f.latest == nil {
-		f.latest = map[string]*instance{}
 	}
 	if f.names == nil || len(f.names) >= maxInstances {
 		f.names = map[string]string{}
@@ -127,10 +122,10 @@ func (w *Finder) See(program, client string, from, to units.Millis) {
 		w.programs = map[string]*fleet{}
 	}
 	if w.programs[program] == nil && len(w.programs) < maxPrograms {
-		w.programs[program] = new(fleet)
+		w.programs[program] = &fleet{latest: map[string]*instance{}}
 	}
 	if f := w.programs[program]; f != nil && program != "" {
-		f.see(client, span{from, to})
+		f.see(client, units.Span{From: from, To: to})
 	}
 }
 

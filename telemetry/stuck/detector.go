@@ -152,26 +152,17 @@ func awaitedReservations(graph *service.WaitGraph, now time.Time) (list []Lock) 
 	return list
 }
 
-// remember sets WasStuck and WasReserved.
+// remember sets Lately.
 func (r *Report) remember(last *Report, now time.Time) {
-	r.WasStuck, r.WasReserved = stillKnown(last.WasStuck, now), stillKnown(last.WasReserved, now)
+	r.Lately = map[uint64]Listed{}
+	for token, earlier := range last.Lately {
+		if now.Sub(earlier.at) < memory && len(r.Lately) < maxHolds {
+			r.Lately[token] = earlier
+		}
+	}
 	for _, l := range r.Locks {
-		if l.Grant.Reserved {
-			r.WasReserved[l.Grant.Token] = now
-		} else {
-			r.WasStuck[l.Grant.Token] = now
-		}
+		r.Lately[l.Grant.Token] = Listed{WasStuck: !l.Grant.Reserved, WasReserved: l.Grant.Reserved, at: now}
 	}
-}
-
-func stillKnown(earlier map[uint64]time.Time, now time.Time) map[uint64]time.Time {
-	tokens := map[uint64]time.Time{}
-	for token, at := range earlier {
-		if now.Sub(at) < memory && len(tokens) < maxHolds {
-			tokens[token] = at
-		}
-	}
-	return tokens
 }
 
 // dateAlerts replaces the estimates of AlertsSince with the time of the first look that had the alert. Only those of

@@ -20,7 +20,7 @@ const (
 	alertTime = 3 * time.Minute
 	// minQuiet is how long after its last timeout a lock stays stuck at least, unless the hold ends.
 	minQuiet = 5 * time.Minute
-	// memory is how long after its last timeout a hold is forgotten, and how long it stays in Report.WasStuck.
+	// memory is how long after its last timeout a hold is forgotten, and how long it stays in Report.Lately.
 	memory = time.Hour
 	// maxNamed is how many of the waiting programs a description names.
 	maxNamed = 3
@@ -34,9 +34,14 @@ type Report struct {
 	Locks []Lock // one for each key, in the order of byGravity
 	// IsComplete is false while a new leader may not have found the earlier leaders' stuck locks yet.
 	IsComplete bool
-	// These have the fencing tokens of the holds and the reservations that have been in Locks lately, with the last
-	// time at which they were.
-	WasStuck, WasReserved map[uint64]time.Time
+	// Lately has the holds and the reservations that have been in Locks lately, by their fencing tokens.
+	Lately map[uint64]Listed
+}
+
+// Listed says as what a grant has been in Report.Locks.
+type Listed struct {
+	WasStuck, WasReserved bool
+	at                    time.Time // the last time
 }
 
 // Lock is a hold behind which requests time out, a part of a cycle, or a reservation that requests wait for.
@@ -57,15 +62,13 @@ type Lock struct {
 // Alerts reports whether the lock has been stuck for long enough to alert somebody.
 func (l *Lock) Alerts() bool { return !l.AlertsSince.IsZero() }
 
-// Holder returns the holder's name, or else its address.
-func (l *Lock) Holder() string { return cmp.Or(l.Grant.Holder.Name, l.Grant.Holder.Addr) }
-
 // Describe says who holds the lock and who suffers from that. It begins with the holder, and leaves out the key.
 func (l *Lock) Describe() string {
+	holder := cmp.Or(l.Grant.Holder.Name, l.Grant.Holder.Addr)
 	held := duration.Measured(l.Grant.HeldFor.Truncate(time.Second))
 	if l.Cycle != nil {
 		return fmt.Sprintf("%s has held the lock for %s, and is in a cycle of clients that wait for each "+
-			"other's locks, which is probably a deadlock", l.Holder(), held)
+			"other's locks, which is probably a deadlock", holder, held)
 	}
 	count, ending := fmt.Sprint(l.Timeouts), "timed out"
 	if l.AtLeast {
@@ -75,7 +78,7 @@ func (l *Lock) Describe() string {
 		ending = "timed out or been cancelled"
 	}
 	return fmt.Sprintf("%s has held the lock for %s, and %s requests from %s have %s",
-		l.Holder(), held, count, l.Victims(), ending)
+		holder, held, count, l.Victims(), ending)
 }
 
 // Victims names the first of the Programs.

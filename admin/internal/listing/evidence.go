@@ -2,7 +2,6 @@ package listing
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
@@ -138,15 +137,20 @@ func (e *Evidence) readJournal(in *problems.Input, logged *history.Evidence) (un
 	unread, e.readTo = units.Span{From: e.readTo, To: in.Now}, in.Now
 	e.window.Drop(from)
 	blockers := blockersIn(logged.Events)
-	for r := range e.records(from.Micros(), in.Now.LastMicro()) {
-		h := e.holdOf(r)
-		h.Waited, h.HasBlocked = units.Millis(r.Waited), blockers[r.Token]
-		switch {
-		case h.To <= in.Now:
-			e.window.Add(&h, r.Kind == journal.Tries)
-		case r.Kind.IsHold() && len(in.Holds) < maxOpenHolds:
-			h.To, h.IsOpen, h.Ending = in.Now, true, problems.Released
-			in.Holds = append(in.Holds, new(h))
+	table, _, _ := e.History.Journal()
+	isHold := func(r *journal.Record) bool { return r.Kind.IsHold() }
+	span := units.MicroSpan{From: from.Micros(), To: in.Now.LastMicro()}
+	for _, f := range []journal.Filter{{Span: span, Where: isHold}, {Series: journal.OfTries, Span: span}} {
+		for r := range table.(*journal.Journal).Oldest(f) {
+			h := e.holdOf(r)
+			h.Waited, h.HasBlocked = units.Millis(r.Waited), blockers[r.Token]
+			switch {
+			case h.To <= in.Now:
+				e.window.Add(&h, r.Kind == journal.Tries)
+			case r.Kind.IsHold() && len(in.Holds) < maxOpenHolds:
+				h.To, h.IsOpen, h.Ending = in.Now, true, problems.Released
+				in.Holds = append(in.Holds, new(h))
+			}
 		}
 	}
 
@@ -158,23 +162,6 @@ func (e *Evidence) readJournal(in *problems.Input, logged *history.Evidence) (un
 	}
 
 	return unread
-}
-
-// records iterates over the holds and failed tries that began by one Unix time, and ended since an earlier one.
-// A record is valid until the next one.
-func (e *Evidence) records(endedSince, beganBy units.Micros) iter.Seq[*journal.Record] {
-	return func(yield func(*journal.Record) bool) {
-		table, _, _ := e.History.Journal()
-		isHold := func(r *journal.Record) bool { return r.Kind.IsHold() }
-		span := units.MicroSpan{From: endedSince, To: beganBy}
-		for _, f := range []journal.Filter{{Span: span, Where: isHold}, {Series: journal.OfTries, Span: span}} {
-			for r := range table.(*journal.Journal).Oldest(f) {
-				if !yield(r) {
-					return
-				}
-			}
-		}
-	}
 }
 
 // addEvent adds the harm that an event of the history shows. isSampled has the tokens of the lost locks that the

@@ -96,7 +96,8 @@ func (e *Evidence) addMissed(in *problems.Input, j *jobs.Status, v *review) {
 		h.Symptom = problems.MissedRun
 		switch {
 		case r.Paused:
-			h.Known = cmp.Or(v.pausesDuring(j.Key, h.Span)...).cause()
+			first := cmp.Or(filtered(v.pauses[j.Key], func(a action) bool { return a.Overlaps(h.Span) })...)
+			h.Known = &problems.Cause{Kind: problems.Paused, Admin: first.User, Reason: first.Reason}
 		case r.Holder != "" && h.Length() > problems.Revisable: // the holds of its start may be gone
 			h.Known = &problems.Cause{Kind: problems.Held, OtherClient: grouping.Client(lock.Holder{Name: r.Holder})}
 		}
@@ -150,15 +151,6 @@ func (e *Evidence) addGap(in *problems.Input, j *jobs.Status, before, after *loc
 		h.Known = &problems.Cause{Kind: problems.NotStarted}
 	}
 	in.Harms = append(in.Harms, h)
-}
-
-// pausesDuring returns a job's pauses that reach into a span, the oldest first.
-func (v *review) pausesDuring(key string, s units.Span) []action {
-	return filtered(v.pauses[key], func(a action) bool { return a.Overlaps(s) })
-}
-
-func (a action) cause() *problems.Cause {
-	return &problems.Cause{Kind: problems.Paused, Admin: a.User, Reason: a.Reason}
 }
 
 // addUnlockedOverlap adds a run that began during an earlier one, which is possible if one of them had no lock.

@@ -44,13 +44,12 @@ const shortLimit = 900
 
 func (e *Evidence) addWait(in *problems.Input, h problems.Harm, symptom problems.Symptom, count int) {
 	h.Symptom, h.Weight, h.MayBeRoutine = symptom, float64(count), h.Length() < problems.LongWait
-	stuck := e.Stuck()
-	_, h.Behind.WasStuck = stuck.WasStuck[h.Behind.Token]
-	_, wasReserved := stuck.WasReserved[h.Behind.Token] // which is meant to keep others out
+	blocker := e.Stuck().Lately[h.Behind.Token]
+	h.Behind.WasStuck = blocker.WasStuck
 	if symptom == problems.Timeout {
 		h.MayBeRoutine = cmp.Or(h.Known.WaitLimit, h.Length()) < shortLimit && !h.Behind.WasStuck
 	}
-	if count > 0 && !wasReserved {
+	if count > 0 && !blocker.WasReserved { // a reservation is meant to keep others out
 		in.Harms = append(in.Harms, &h)
 	}
 }

@@ -175,14 +175,14 @@ func (v *review) pauseEpisode(all []action) *problems.Episode {
 		longest = max(longest, a.To-a.From)
 	}
 	keys := namesIn(list, func(a action) string { return a.key })
-	did := fmt.Sprintf("paused %s for %s", problems.List(keys), spokenMillis(longest))
+	did := "paused %s for %s"
 	switch {
 	case goesOn:
-		did = fmt.Sprintf("paused %s %s ago", problems.List(keys), spokenMillis(longest))
+		did = "paused %s %s ago"
 	case len(list) > 1:
-		did = fmt.Sprintf("paused %s for up to %s", problems.List(keys), spokenMillis(longest))
+		did = "paused %s for up to %s"
 	}
-	e := v.actionEpisode("Job paused", did, all)
+	e := v.actionEpisode("Job paused", fmt.Sprintf(did, problems.List(keys), spokenMillis(longest)), all)
 	f := e.Fact
 	f.Kind, f.Unit, f.Detail = "job", "", "A paused job doesn't trigger alerts."
 	if goesOn {

@@ -46,7 +46,8 @@ func scheduleChanges(j *jobs.Status) (found []*problems.Episode) {
 		f.Where, f.Summary = placeOfJob(j), summary
 		f.Detail = "This is when the schedule reached the server. It may have been edited earlier."
 		if i > 0 {
-			f.Summary += " Another schedule followed. The last host with this one was " + lastHostOf(&plan) + "."
+			host := lock.Holder{Name: plan.Holder}.Host() // the record doesn't say which host introduced it
+			f.Summary += " Another schedule followed. The last host with this one was " + host + "."
 		}
 		found = append(found, e)
 	}
@@ -78,6 +79,3 @@ func changeStory(j *lock.Job, i int) string {
 }
 
 func planText(p *lock.Plan) string { return fmt.Sprintf("%q (%s)", p.Text, p.Zone) }
-
-// lastHostOf returns the last host that used a schedule. The record doesn't say which host introduced it.
-func lastHostOf(p *lock.Plan) string { return lock.Holder{Name: p.Holder}.Host() }

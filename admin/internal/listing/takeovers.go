@@ -3,7 +3,6 @@ package listing
 import (
 	"slices"
 
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -36,7 +35,7 @@ func OtherStartsStory(failure *history.Event, timelineOf func(history.Query) his
 	if len(starts) == 0 {
 		return ""
 	}
-	hostOfStart := func(e history.Event) string { return lock.Holder{Name: e.Client, Addr: e.Address}.Host() }
+	hostOfStart := func(e history.Event) string { return holderOf(&e).Host() }
 	first := lastOf(starts)
 	text := " Another start on " + hostOfStart(first) + " " + fateOf(&first) + "."
 	if later := starts[:len(starts)-1]; len(later) > 0 {
