@@ -278,7 +278,8 @@ func (j *judgment) hasRecovered(symptom Symptom, c *Call) bool {
 		return false
 	}
 	program := grouping.Program(grouping.Client(lock.Holder{Name: success.Holder}))
-	return symptom.IsOfJob() || symptom == Lost || symptom.IsWaiting() && c.Program == program
+	isOwnWait := symptom.IsWaiting() && c.Program == program && c.Token <= success.Token // not behind that success
+	return symptom.IsOfJob() || symptom == Lost || isOwnWait
 }
 
 // explain returns the cause of an episode's harms.

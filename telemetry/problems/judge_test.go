@@ -97,14 +97,18 @@ func TestTimeoutsThatReturnCountFromTheFirst(t *testing.T) {
 }
 
 func TestASuccessEndsOnlyTheWaitsOfItsJob(t *testing.T) {
-	for waiter, want := range map[string]bool{"backup": false, "web": true} {
+	type wait struct {
+		client string
+		token  uint64
+	}
+	for w, want := range map[wait]bool{{"backup", 7}: false, {"backup", 8}: true, {"web", 6}: true} {
 		var s scene
-		s.harm(Wait, waiter, "bin:1", 0, 30)
+		s.harm(Wait, w.client, "bin:1", 0, 40).Token = w.token
 		s.Now = start + minute
-		s.Succeeded = map[string]*lock.Run{"bin:1": {Holder: "backup", End: (start + 40*second).Duration()}}
+		s.Succeeded = map[string]*lock.Run{"bin:1": {Token: 7, Holder: "backup", End: (start + 40*second).Duration()}}
 		found, _ := Judge(&s.Input)
 		if got := found[0].IsCurrent(s.Now); got != want {
-			t.Errorf("the wait of %s is current: %v", waiter, got)
+			t.Errorf("the wait of %v is current: %v", w, got)
 		}
 	}
 }

@@ -53,6 +53,11 @@ func (g *grant) finishRun(exitCode uint64) {
 		result = wire.Options{Outcome: wire.OutcomeFailed, Exit: exitCode}
 	}
 	g.releaseWith(wire.Fields{Options: result})
+	if s := g.process.stage; exitCode == 0 {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.ledger.successes = append(s.ledger.successes, g.hold)
+	}
 }
 
 // run runs a job in a new process, and reports whether it got the lock.

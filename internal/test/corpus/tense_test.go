@@ -68,7 +68,10 @@ func (o outcome) checkEnds(t *testing.T) {
 	for _, o.reading = range o.watched {
 		for _, r := range o.rows {
 			hasEnded := (o.isStale(&r) || o.readAt.Sub(r.span(o.readAt).to) > staleAfter) && !o.hasShownHarm(&r)
-			isOpen := r.Concern != nil || r.Kind == "job" && r.states(pause)
+			isOfItsJob := func(other row) bool { return other.Concern != nil && other.Where == r.Where }
+			hasAlert := strings.Contains(r.Summary, "Still happening: The job was")
+			isOpen := r.Concern != nil || r.Kind == "job" && r.states(pause) ||
+				hasAlert && slices.ContainsFunc(o.rows, isOfItsJob) // an overlap keeps a row beside the finding's
 			if r.Current && !r.Neutral && hasEnded && !isOpen {
 				t.Errorf("at %s, this is still current: %s", o.readAt.UTC().Format(time.TimeOnly), r.text())
 				return
@@ -121,10 +124,20 @@ func (o outcome) checkStaysCurrent(t *testing.T, found *truth) {
 		}
 		lately := span{o.readAt.Add(reportDelay - staleAfter), o.readAt.Add(-reportDelay)}
 		mayEndEarlier := found.ofServer || slices.Contains([]string{"job", "line", "machine"}, last.Kind)
-		isHarmed := slices.ContainsFunc(found.harms, func(h harm) bool { return h.overlaps(lately) })
+		isHarmed := slices.ContainsFunc(found.harms, func(h harm) bool {
+			isRoutine := h.symptom == failed && h.from.After(found.staged.to) // errors have no aftermath
+			return h.overlaps(lately) && !isRoutine && !found.ledger.hasRecovered(h, o.readAt)
+		})
 		if isHarmed && !mayEndEarlier || found.goesOn(o.readAt) {
 			t.Errorf("at %s, this goes on, but isn't current: %s", o.readAt.UTC().Format(time.TimeOnly), last.text())
 			return
 		}
 	}
+}
+
+// hasRecovered reports whether a harm's victim is a job that has succeeded by some time, in a run after the harm.
+func (l *ledger) hasRecovered(h harm, now time.Time) bool {
+	return slices.ContainsFunc(l.successes, func(run *call) bool {
+		return run.key == h.key && run.pod.program == h.pod.program && span{h.to, now}.contains(run.span)
+	})
 }

@@ -53,6 +53,8 @@ type ledger struct {
 	holds    map[string][]*call // by key; the end of a current hold is in the future
 	harms    []harm
 
+	successes []*call // of the runs with a lock
+
 	roundTrips map[*call]time.Duration // of the holds on a slow network, which the server sees as that much longer
 }
 
