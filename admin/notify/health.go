@@ -45,7 +45,7 @@ func hasLasted(since, now time.Time, atLeast time.Duration) bool {
 //
 // A new leader holds back the notice about a node even if that has long been dead. That must not look like the node's return.
 // So the chat doesn't get "healthy" while a notice is held back, and gets nothing if it already knows the whole health.
-// Nor does it get "healthy" from a leader that hasn't caught up, because the waiters of a deadlock have yet to return.
+// A leader that hasn't caught up replaces no open report, because the waiters of a deadlock have yet to return.
 func (f *finder) ofHealth(greets bool) {
 	d, h, s := f.differences, f.view.settled, subject{Topic: topicHealth}
 	lines := []string{"health: " + h.State}
@@ -54,8 +54,8 @@ func (f *finder) ofHealth(greets bool) {
 	}
 	identity, whole := identityOf(h), identityOf(f.view.health)
 	mayNotKnow := !f.view.hasCaughtUp && f.Open[s.String()] != nil
-	onlySeemsWell := len(lines) == 1 && (identity != whole || mayNotKnow)
-	differs := identity != f.Health && whole != f.Health && !onlySeemsWell
+	onlySeemsWell := len(lines) == 1 && identity != whole
+	differs := identity != f.Health && whole != f.Health && !onlySeemsWell && !mayNotKnow
 	isFirst, wait := f.Health == "", settleTime
 	if isFirst {
 		wait = 0

@@ -44,16 +44,23 @@ func degraded(problems ...apitypes.Notice) apitypes.Health {
 }
 
 func TestANewLeaderEndsNoDeadlockBeforeItsWaitersAreBack(t *testing.T) {
-	inWorld(t, chatAndPager, func(w *world) {
-		deadlock := degraded(apitypes.Notice{Name: "deadlock/7", Message: "deadlock: a cycle"})
-		w.start("b")
-		w.health = deadlock
-		w.during(time.Minute)
-		w.leader, w.health = "b", wellAgain
-		w.wantSilence(reliefTime - 2*time.Second)
-		w.health = deadlock
-		w.wantSilence(time.Minute)
-	})
+	warned := wellAgain
+	warned.Warnings = []apitypes.Notice{{Name: "reload", Message: "a reload failed"}}
+	for name, rest := range map[string]apitypes.Health{"alone": wellAgain, "beside a warning": warned} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, chatAndPager, func(w *world) {
+				deadlock := degraded(apitypes.Notice{Name: "deadlock/7", Message: "deadlock: a cycle"})
+				deadlock.Warnings = rest.Warnings
+				w.start("b")
+				w.health = deadlock
+				w.during(2 * time.Minute)
+				w.leader, w.health = "b", rest
+				w.wantSilence(reliefTime - 2*time.Second)
+				w.health = deadlock
+				w.wantSilence(time.Minute)
+			})
+		})
+	}
 }
 
 func TestAHealthProblemIsIdentifiedByItsNameAndNotByItsAdvice(t *testing.T) {
