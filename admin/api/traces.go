@@ -237,7 +237,7 @@ func (a *historyRoutes) trace(w http.ResponseWriter, r *http.Request) error {
 		f.Spans = append(f.Spans, span)
 	}
 	f.Grant = a.spansOfGrant(t.attribute(tokenAttribute))
-	if t.Outcome != "" {
+	if t.name() == "acquire" { // a run has an outcome too
 		f.Words = story.OfLive(t.acquire())
 	}
 	answer.JSON(w, f)

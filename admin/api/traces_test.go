@@ -58,3 +58,21 @@ func TestTraceShowsTheOtherSpansOfItsGrantAndMarksLinksThatAreGone(t *testing.T)
 		}
 	})
 }
+
+// runTraces has the trace of a run, which has an outcome like an acquire.
+type runTraces struct{ fakeTraces }
+
+func (runTraces) Recent() []Trace {
+	return []Trace{{ID: "1", Outcome: "run_ended", Spans: []Span{{Name: "run"}}}}
+}
+
+func TestTheTraceOfARunIsNotWordedAsAnAcquire(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.api.Traces = runTraces{}
+		var f traceForm
+		if w.get("/traces/1", &f); f.Words.Text != "" {
+			t.Errorf("got %q", f.Words.Text)
+		}
+	})
+}

@@ -82,13 +82,13 @@ func ofOutcome(e *event, rest string) words {
 		const note = "Its child processes had to be stopped, so their work may be incomplete."
 		return say("cut short", warning, who+" succeeded"+rest, note)
 	case lock.Signalled.String():
-		return say("failed", bad, who+" was ended"+cmp.Or(signal, " by a signal")+rest)
+		return say("run failed", bad, who+" was ended"+cmp.Or(signal, " by a signal")+rest)
 	case lock.TimedOut.String():
 		return say("timed out", bad, who+" reached its time limit"+rest)
 	case lock.Interrupted.String():
 		return say("interrupted", bad, who+" was interrupted"+signal+rest)
 	}
-	return say("failed", bad, who+" failed"+exit+rest)
+	return say("run failed", bad, who+" failed"+exit+rest)
 }
 
 func ofWatched(e *event) words {
@@ -117,5 +117,6 @@ func ofStale(e *event) words {
 	}
 	text := cmp.Or(e.Client, e.Address, "An admin") + " sent a " + e.Text + " for a lock that it no longer held"
 	mayBeRepeat := e.Text == "release" && e.Late == nil && e.ID != ""
-	return say("stale token", warning, text, when(mayBeRepeat, "It may have repeated a release whose answer was lost."))
+	title := cmp.Or(when(e.Late != nil, "late "+e.Text), "stale token")
+	return say(title, warning, text, when(mayBeRepeat, "It may have repeated a release whose answer was lost."))
 }

@@ -30,7 +30,10 @@ func resultOf(e *event) words {
 		if e.Waited == 0 {
 			return say("granted", "", who+" got the lock")
 		}
-		return say("granted", when(isLong, warning), who+" waited "+waited)
+		if isLong && !e.Standby {
+			return say("long wait", warning, who+" waited "+waited)
+		}
+		return say("granted", "", who+" waited "+waited)
 	case events.Reclaimed:
 		return say("granted again", "", who+" repeated its request and got the lock"+afterWait)
 	case events.Interrupted: // "interrupted" is the word for a stopped run

@@ -142,8 +142,9 @@ func victimsText(o *apitypes.Outage) string {
 
 func ofPileUp(e *event) words {
 	p := e.PileUp
+	isOfOneHold := e.Cause != nil && e.Cause.Kind == service.CauseHolder // other texts have the longest wait
 	w := say("pile-up", warning, e.Text,
-		"The longest wait was "+spoken(p.Longest)+".",
+		when(isOfOneHold, "The longest wait was "+spoken(p.Longest)+"."),
 		when(p.Timeouts > 0, problems.Counted(p.Timeouts, "request")+" timed out."),
 		when(p.Listed < p.Waiters, "The history lacks "+problems.Counted(p.Waiters-p.Listed, "wait")+"."))
 	tookTurns := e.Cause != nil && e.Cause.Kind == service.CauseQueue

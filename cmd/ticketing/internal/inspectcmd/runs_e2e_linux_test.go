@@ -93,7 +93,7 @@ func TestALockedAndAWatchedFailureAppearAlike(t *testing.T) {
 		s.AwaitLog(fmt.Sprintf(`"msg":"job run failed","key":%q,"outcome":"failed","exit_code":3`, key))
 		s.AwaitLog(`"trace_id":"` + traceID)
 
-		listed := regexp.MustCompile(`(?s)\(0 succeeded, 1 failed.*Key ` + key + `.*  failed\s.*exit code 3`)
+		listed := regexp.MustCompile(`(?s)\(0 succeeded, 1 failed.*Key ` + key + `.*  run failed\s.*exit code 3`)
 		testenv.Await(t, "the history of "+key, func() bool { return listed.MatchString(clitest.Run(t, nil, append(history, key)...).Stdout) })
 
 		var failures apitypes.Activity

@@ -106,7 +106,7 @@ func TestEventLines(t *testing.T) {
 		want  string
 	}{
 		{events.Form{Kind: "granted", Key: "k", Token: "7", Client: "web", Address: "h:1", Waited: 1200},
-			"12:00:00.000  granted    k  web waited 1.2 s (the cause isn't recorded)  h:1  token 7"},
+			"12:00:00.000  long wait  k  web waited 1.2 s (the cause isn't recorded)  h:1  token 7"},
 		{events.Form{Kind: "expired", Ago: 250, Key: "a\rb\u202e", Token: "8", Client: "web", Held: 30000},
 			`11:59:59.750  expired    a\rb\u202e  The lock of web expired after 30 s  token 8`},
 		{events.Form{Kind: events.Interrupted, Key: "k", Client: "web", Waited: 500},
