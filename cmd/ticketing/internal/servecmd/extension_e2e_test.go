@@ -209,7 +209,7 @@ func TestOperatorSeesAndEndsACooldown(t *testing.T) {
 	operate(t, env, "status", "0 held, 1 cooling down")
 	operate(t, env, "locks list --cooling", "(cooling down, 1h")
 	operate(t, env, "locks show k", "cooling down, 1h", "cooldown 1h30m")
-	operate(t, env, "history k", "cooling down for 1h30m", "0 expired")
+	operate(t, env, "history k", "cooldown 1 h 30 min", "0 expired")
 	operate(t, env, "snapshot save "+filepath.Join(dir, "backup"), "locks held: 0, 1 cooling down")
 	_, scrape := clitest.Get(t, s.Admin, "/metrics")
 	has(t, scrape, "ticketing_keys_held 0", "ticketing_keys_cooling 1")
