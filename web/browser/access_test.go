@@ -13,7 +13,7 @@ func TestOneTimeLinkWorksOnce(t *testing.T) {
 	w := openTab(t)
 	w.open(link)
 	w.await("document.querySelector('.frame[data-feed=open]')")
-	w.awaitText("local · admin")
+	w.awaitText("local (admin)")
 	if at := eval[string](w, "location.href"); at != s.AdminURL+"/" {
 		t.Errorf("address after sign-in: got %s, want the overview", at)
 	}

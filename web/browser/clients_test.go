@@ -35,7 +35,7 @@ func TestOneLeakingPodStandsOutAmong200(t *testing.T) {
 	w.awaitText("This closes the connection of web-77 shop")
 }
 
-func TestAClientsPageListsTheClosedConnectionsOfItsRange(t *testing.T) {
+func TestAClientsPageLeadsToItsClosedConnections(t *testing.T) {
 	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "quant-1 forecast[7]"})
@@ -44,9 +44,8 @@ func TestAClientsPageListsTheClosedConnectionsOfItsRange(t *testing.T) {
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
 	w.to("/client?name=quant-1 forecast")
-	w.await("document.querySelector('.past-connections tbody .client')")
 	w.click(".timeline .check input")
 	w.await("location.hash.includes('result=not_granted')")
-	w.to("/client?name=quant-1 forecast&from=1000&to=2000")
-	w.awaitText("None is on record for this time.")
+	w.click(`a[href*="show=closed"]`)
+	w.await(says(".connections tbody", "quant-1 forecast"))
 }

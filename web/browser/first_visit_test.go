@@ -47,7 +47,7 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 	w.await("!document.querySelector('.banner')")
 	w.clickMoving(".next-steps a[href^='#/history']")
 	w.awaitText("web-3 checkout was rejected")
-	w.awaitText("The key had reached the limit of waiters for one key.")
+	w.awaitText("Reason: a key had too many waiters.")
 
 	t.Log("the charts of a month start with the server")
 	w.to("/history?since=30d")

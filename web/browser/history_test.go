@@ -97,7 +97,7 @@ func TestHistoryShowsWhatHappenedAtATime(t *testing.T) {
 	w.await("!document.querySelector('.chosen-entry') && document.body.innerText.split('the table exists now').length === 2") // listed once
 	w.click("[data-topic=failure]")
 	w.await(rows + " === 1 && document.querySelector('.history-list a[href^=\"#/run?\"]')")
-	w.button("Follow")
+	w.button("Resume")
 	fail("billing/invoices")
 	w.await(rows + " === 2")
 	w.click("[data-topic=failure]")

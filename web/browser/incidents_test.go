@@ -76,7 +76,7 @@ func TestOverviewNamesThreeCausesAmong500Machines(t *testing.T) {
 	w.await(says(".job-alerts", count) + " && " + says(".job-states", count))
 
 	causes := []string{`job "db/backup" is failing`, `"sync-config" fails on 490 of 500 hosts`, "host web-317 is silent: 20 jobs are late"}
-	for _, text := range []string{"db/backup", causes[1], "web-317 is silent"} {
+	for _, text := range []string{"db/backup", "fails on 490 of 500 hosts", "is silent"} {
 		w.awaitOnFirstScreen(text)
 	}
 	w.await("document.querySelector('.overview [data-job]')") // it only runs jobs

@@ -379,9 +379,9 @@ func TestKeyboardShortcuts(t *testing.T) {
 	w.press(escape)
 	w.await("!document.querySelector('dialog[open]')")
 	w.to("/live")
-	w.await("document.querySelector('.follow[aria-pressed=true]')")
+	w.await(says(".follow", "Pause"))
 	w.press("p")
-	w.await("document.querySelector('.follow[aria-pressed=false]')")
+	w.await(says(".follow", "Resume"))
 	// In a new tab, Escape leads from a key to the list, because there is no history.
 	other := w.another()
 	other.open(s.AdminURL + "/#/key?key=a-first")

@@ -88,13 +88,10 @@ func TestReasonForWait(t *testing.T) {
 	w.to("/traces?outcome=granted&slowest=1")
 	w.click(".traces a[href^='#/trace?']")
 	w.await("document.querySelector('.waterfall') && " + ofOne)
-	w.click(".chosen-entry .links a")
+	w.click(".card > header .more")
 	w.await("location.hash.startsWith('#/key?') && document.querySelector('.timeline') && " + ofOne)
 
-	w.to("/client?name=batch-1 reindex")
-	w.await("document.querySelector('.client-waits .caused .wait') && !document.querySelector('.client-waits .own')")
 	w.to("/client?name=api-1 checkout")
-	w.await("document.querySelector('.client-waits .own .wait')")
 	w.click(".timeline tr:has(.badge.warn) [data-entry]")
 	w.await("location.hash.startsWith('#/key?') && " + ofAll)
 

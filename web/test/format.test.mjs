@@ -98,6 +98,7 @@ test('number of times', () => {
 
 test('a number stays with its unit', () => {
   assert.deepEqual(splitAtQuantities('3 slots for 1.5 s.'), ['3 slots for ', '1.5 s', '.']);
+  assert.deepEqual(splitAtQuantities(`db-2 ${'long-'.repeat(5)}`), ['', 'db-2', ` ${'long-'.repeat(5)}`]);
 });
 
 test('advice is split at its commands and settings, and a key keeps its last character', () => {

@@ -1,13 +1,13 @@
 // Admission on the page Overview: whether the server accepts new acquires, and how close its limits are.
 import { html, Badge } from './ui.js';
-import { Gauge, hardLimit, isNear, limitName } from './gauge.js';
+import { hardLimit, isNear, limitName } from './gauge.js';
 import { href, outage, overview } from './state.js';
 import { useApi } from './parts/data.js';
 
 /** How often the limit of a queue is requested, in ms. The overview has all figures that change. */
 const interval = 60000;
 
-/** @typedef {{tone: string, state: string, says?: string, limits: Api.Limit[]}} Admission */
+/** @typedef {{tone: string, state: string, says?: string}} Admission */
 
 /** @returns {Admission | null} null until the overview arrives */
 export function useAdmission() {
@@ -17,7 +17,7 @@ export function useAdmission() {
   const { limits: gates = [], locks, connections } = data;
   const queue = capacity && locks ? [hardLimit('key_waiters', locks.longest_queue, capacity.waiters_per_key)] : [];
   const limits = [...gates, ...queue, hardLimit('connections', connections.open, connections.limit)];
-  return { ...stateOf(data, gates, limits), limits };
+  return stateOf(data, gates, limits);
 }
 
 /** @param {{of: Admission}} props */
@@ -26,15 +26,6 @@ export function AdmissionState({ of: { tone, state, says } }) {
     <a href=${href('/cluster', { show: 'limits' })} title="Show the limits"><${Badge} kind=${tone}>${state}<//></a>
     ${says && html`<span class="muted">${says}</span>`}
   </span>`;
-}
-
-/** Shows the limits only while one of them is near. @param {{of: Admission}} props */
-export function NearLimits({ of: { limits } }) {
-  if (!limits.some(isNear)) return null;
-  return html`<section class="card admission data">
-    <header><h2>Limits</h2><a class="more" href=${href('/cluster', { show: 'limits' })}>Show the limits</a></header>
-    <div class="gauges">${limits.map((limit) => html`<${Gauge} key=${limit.name} of=${limit} />`)}</div>
-  </section>`;
 }
 
 /**

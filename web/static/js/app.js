@@ -21,7 +21,8 @@ import { SignIn } from './pages/signin.js';
 function Account() {
   const { user, role, identity, via } = session.value ?? {};
   const signOutButton = html`<button type="button" class="quiet small" onClick=${leave}>Sign out</button>`;
-  return html`<span class="muted" title=${`Signed in via ${identity ?? via}`}>${user} · ${role}</span>
+  const who = user === role ? user : `${user} (${role})`;
+  return html`<span class="muted" title=${`Signed in via ${identity ?? via}`}>${who}</span>
     <div><${ThemeButton} /> ${via === 'session' && signOutButton}</div>`;
 }
 

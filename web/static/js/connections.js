@@ -12,7 +12,6 @@ import { hasRole } from './state.js';
 
 /** How many connections a table shows at first. */
 const firstRows = 50;
-const firstPastRows = 6;
 
 /** @type {Record<string, string>} */
 const reasons = {
@@ -64,12 +63,11 @@ export function Connections({ q, showsClosed }) {
     matches(q, c.client, c.client_token, c.address, c.subject, c.reason ?? '', c.reason ? reasonText(c.reason) : '');
   const empty = html`<${Empty} title=${q ? 'No connection matches' : 'No open connections'} />`;
   const content = answered(answer, ({ open, open_total: total, closed, nodes = [] }) => {
-    const shortened = total > open.length && `, showing the newest ${count(open.length)}`;
-    const ofNodes = nodes.map((n) => `${n.error ? 'not known' : count(n.open)} on ${n.id || 'this server'}`);
-    const use = ofNodes.join(', ') || `${count(total)} on the leader`;
+    const shortened = total > open.length && `the newest ${count(open.length)}`;
     const list = showsClosed
-      ? html`<header><h2>Recently closed connections</h2></header><${Closed} list=${closed.filter(fits)} />`
-      : html`<header><h2>Open connections</h2><span class="muted">${use}${shortened}</span></header>
+      ? html`<header><h2>Recently closed connections</h2></header>
+        <${Closed} list=${closed.filter(fits)} received=${arrival(answer.at)} />`
+      : html`<header><h2>Open connections</h2><span class="muted">${shortened}</span></header>
         <${Open} list=${open.filter(fits)} empty=${empty} onAct=${openDialog} />`;
     return html`<section class="card flush connections">${list}<${UnknownNodes} of=${nodes} /></section>`;
   });
@@ -143,8 +141,8 @@ function stateOf({ state, http }) {
   return http ? 'unused' : html`<${Badge} kind="warn">handshake</${Badge}>`;
 }
 
-/** @param {{list: Api.ClosedConnection[]}} props */
-function Closed({ list }) {
+/** @param {{list: Api.ClosedConnection[], received: number}} props received: by Date.now() */
+function Closed({ list, received }) {
   const [rows, more] = useFirst(grouped(list), firstRows);
   const connections = table({
     label: 'Closed connections',
@@ -160,40 +158,10 @@ function Closed({ list }) {
           ${c.n > 1 && html`<div class="muted detail">${times(c.n)}</div>`}`,
       },
       { name: 'Duration', kind: 'num', from: 'desktop', cell: (c) => duration(c.duration_ms) },
-      { name: 'Closed', kind: 'num', cell: (c) => `${duration(c.ago_ms)} ago` },
+      { name: 'Closed', kind: 'num', cell: (c) => html`<${Time} at=${received - c.ago_ms} />` },
     ],
   });
   return html`${connections}${more}`;
-}
-
-/**
- * The connections that a client had in a time range, and that have closed since.
- * @param {{client: string, range: import('./parts/range.js').Range}} props
- */
-export function PastConnections({ client, range }) {
-  const { data, at } = useApi('/connections', { client, all_nodes: '1' }, 10000);
-  const closedAt = (/** @type {Api.ClosedConnection} */ c) => arrival(at) - c.ago_ms;
-  const openedAt = (/** @type {Api.ClosedConnection} */ c) => closedAt(c) - c.duration_ms;
-  const inRange = data?.closed.filter((c) => openedAt(c) <= range.to && closedAt(c) >= range.from) ?? [];
-  const [rows, more] = useFirst(inRange, firstPastRows);
-  if (!data) return null;
-
-  const connections = table({
-    label: 'Closed connections',
-    rows,
-    rowKey: (c) => c.id,
-    empty: html`<p class="muted none">None is on record for this time.</p>`,
-    columns: [
-      ...clientColumns,
-      { name: 'Opened', kind: 'num', from: 'tablet', cell: (c) => html`<${Time} at=${openedAt(c)} />` },
-      { name: 'Closed', kind: 'num', cell: (c) => html`<${Time} at=${closedAt(c)} />` },
-      { name: 'Reason', cell: (c) => reasonText(c.reason) },
-    ],
-  });
-  return html`<section class="card flush below past-connections">
-    <header><h2>Closed connections</h2><span class="muted">Each node remembers only its latest ones</span></header>
-    ${connections}${more}
-  </section>`;
 }
 
 /**

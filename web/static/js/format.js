@@ -184,9 +184,13 @@ export function times(n) {
   return n === 1 ? 'once' : `${count(n)} times`;
 }
 
-/** Splits a text so that the parts at odd positions are numbers with their units. @param {string} text */
+/**
+ * Splits a text so that the parts at odd positions must stay on one line: numbers with their units, and names with
+ * hyphens that fit on a phone.
+ * @param {string} text
+ */
 export function splitAtQuantities(text) {
-  return text.split(/(\b\d[\d.,]* (?:%|(?:µs|ms|s|min|h|d)\b))/);
+  return text.split(/(\b\d[\d.,]* (?:%|(?:µs|ms|s|min|h|d)\b)|(?<![\w-])(?=\w*-)[\w-]{2,24}(?![\w-]))/);
 }
 
 /** Counts failed tries. @param {number} n */

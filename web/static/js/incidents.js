@@ -26,9 +26,10 @@ export function IncidentNote({ of: job }) {
   const newest = job.incidents?.[0];
   if (!newest || newest.end) return null;
   const since = timeOf(job, newest.since, newest.runs?.[0]?.token);
+  const cause = newest.cause !== job.state && `, because the job had the state “${words(newest.cause)}”`;
   return html`<p class="order incident-note">
-    <b>An incident is open: ${words(newest.cause)} (opened ${at(job, newest.opened)}).</b>
-    <span class="muted">The trouble began ${since}.</span>
+    <b>An incident is open${cause}.</b>
+    <span class="muted">It was opened ${at(job, newest.opened)}, for trouble that began ${since}.</span>
     ${newest.group && html`<span class="muted">This incident affects several jobs: <${Group} of=${newest.group} /></span>`}
   </p>`;
 }

@@ -3,6 +3,7 @@ import { html, Name, Who } from './ui.js';
 import { duration, keyText } from './format.js';
 import { at, setting, words } from './jobs.js';
 import { incidentParams } from './parts/range.js';
+import { scales } from './parts/scale.js';
 import { Scrub } from './parts/scrub.js';
 import { href } from './state.js';
 
@@ -115,19 +116,12 @@ export function RunLegend({ runs, children }) {
   return html`<footer class="run-legend">${entries}<span class="more">${children}</span></footer>`;
 }
 
-/** Returns the top of an axis: a round duration, whose half is round too. @param {number} ms */
-function roundUp(ms) {
-  const unit = [3600000, 60000, 1000, 100, 10].find((length) => ms > 2 * length) ?? 1;
-  const step = ms > 20 * unit ? 10 * unit : 2 * unit;
-  return Math.ceil(ms / step) * step;
-}
-
 /** A chart of the durations of a job's runs. @param {{of: Api.Job, runs: Api.JobRun[]}} props */
 export function Durations({ of: job, runs }) {
   const { warn_after_ms: slowAfter = 0 } = job;
   // A limit far above all runs would flatten their bars, so it is left out.
   const showsLimit = slowAfter > 0 && slowAfter <= 3.5 * longest(runs);
-  const scale = roundUp(Math.max(longest(runs), showsLimit ? slowAfter : 0));
+  const { top: scale, label } = scales.duration(Math.max(longest(runs), showsLimit ? slowAfter : 0));
   const places = runs.length;
   const timeAt = (/** @type {number} */ part) => {
     const index = Math.round(part * places - 0.5);
@@ -146,7 +140,9 @@ export function Durations({ of: job, runs }) {
     location.hash = href('/history', { key: job.key, ...range });
   };
   return html`<${Scrub} class="durations" label="Durations" timeAt=${timeAt} steps=${places} uneven onChoose=${showHistory}>
-    <div class="scale" aria-hidden="true"><span>${setting(scale)}</span><span>${setting(scale / 2)}</span><span>0</span></div>
+    <div class="scale" aria-hidden="true">
+      ${[label(scale), label(scale / 2), 0].map((v) => html`<span>${v}</span>`)}
+    </div>
     <div class="bars" aria-hidden="true">${bars}${showsLimit && limit}</div>
     <div class="ends">${runs.length > 1 && `${at(job, runs[0].start)} to `}${at(job, runs[runs.length - 1].start)}</div>
   </${Scrub}>`;

@@ -7,11 +7,10 @@ import { isEnd, rowsOf } from './past.js';
 import { changeParams, currentPage, href } from './state.js';
 import { PatternLink } from './contention/pattern-link.js';
 import { useFirst } from './contention/text.js';
-import { WaitChart } from './history/chart.js';
 import { rememberClicked } from './history/chosen.js';
 import { entryOf, longWait } from './history/entry.js';
 import { Gap, Gaps, ListEnd, Omitted } from './history/gaps.js';
-import { Heading, keyLink, KeyThen, Notes, openLink, openRow, Story, WaitsStart } from './history/list.js';
+import { Heading, keyLink, KeyThen, Notes, openLink, openRow, Story } from './history/list.js';
 import { Totals } from './history/totals.js';
 import { errorsIn, useHolds } from './holds/card.js';
 import { Sentence } from './parts/controls.js';
@@ -62,18 +61,11 @@ export function useTimeline(subject, range) {
   return { subject, range, isCurrent, paged, holds, events: paged.pages.flatMap((page) => page.events) };
 }
 
-/** Returns when a timeline begins, and from when on the server knows it. @param {Loaded} timeline one with a page */
-function boundsOf({ range, paged }) {
-  const [data] = paged.pages;
-  const now = data.now_ms;
-  return { now, known: now - data.complete_since_ms, from: range.since ? now - data.from_ms : range.from };
-}
-
 /**
- * @param {{of: Loaded, held?: Api.PastEvent[], tools?: Content, children?: Content}} props
- * held: the grants that have not ended; tools: shown in the header; children: shown above the list
+ * @param {{of: Loaded, held?: Api.PastEvent[], tools?: Content}} props
+ * held: the grants that have not ended; tools: shown in the header
  */
-export function TimelineList({ of: timeline, held = [], tools, children }) {
+export function TimelineList({ of: timeline, held = [], tools }) {
   const { subject, range, isCurrent, paged, events } = timeline;
   const key = 'key' in subject ? subject.key : '';
   const { query } = currentPage();
@@ -84,14 +76,15 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
 
   const content = answered(paged.polled, () => {
     const [data] = paged.pages;
-    const { now, known, from } = boundsOf(timeline);
+    const now = data.now_ms;
+    const known = now - data.complete_since_ms;
+    const from = range.since ? now - data.from_ms : range.from;
     const newest = html`<button type="button" class="small" onClick=${paged.showNewest}>Update</button>`;
     const nothing = known >= range.to ? 'Nothing is known about this time' : 'Nothing is listed for this time';
     const showsEnd = !more || !paged.next; // older pages are offered once the list is unfolded
     const failuresKnown = now - data.failures_complete_since_ms;
     const errors = errorsIn(timeline.holds.data);
-    return html`${children}
-      ${data.totals && html`<${Totals} of=${data.totals} errors=${errors} now=${now} />`}
+    return html`${data.totals && html`<${Totals} of=${data.totals} errors=${errors} now=${now} />`}
       ${paged.frozen && isCurrent && html`<${Gap}>Newer entries are not loaded. ${newest}<//>`}
       <${Omitted} count=${data.omitted} />
       <${Missing} of=${data} from=${from} />
@@ -133,30 +126,6 @@ function linkTo(event) {
   return event.key ? keyLink(event) : href('/history', { id: event.id });
 }
 
-/**
- * The chart of the long waits. Standbys wait on purpose, so it leaves them out.
- * @param {{of: Loaded, title: string, only?: (event: Api.PastEvent) => boolean}} props
- */
-export function TimelineChart({ of: timeline, title, only = () => true }) {
-  const { range, paged, events } = timeline;
-  const [data] = paged.pages;
-  if (!data) return null;
-  const waits = events.filter((event) => event.waited_ms >= longWait && !event.standby && only(event));
-  const outages = data.outages ?? [];
-
-  const { now, known, from } = boundsOf(timeline);
-  const ground = {
-    from,
-    to: range.since ? now : range.to,
-    known: paged.next ? Math.max(known, events[events.length - 1].at_ms) : known,
-    until: now,
-    outages,
-    at: range.at,
-  };
-  const open = (/** @type {Api.PastEvent} */ event) => location.assign(linkTo(event));
-  return html`<${WaitChart} of=${ground} title=${title} waits=${waits} chosen=${currentPage().query.get('id')} onOpen=${open} />`;
-}
-
 /** @param {{of: Row[], ofClient: boolean}} props */
 function Rows({ of: rows, ofClient }) {
   const chosen = currentPage().query.get('id');
@@ -185,8 +154,8 @@ function Rows({ of: rows, ofClient }) {
 /** A long wait is what people ask about. Without one, the end says more. @param {Row} row */
 function timeCell({ first, last, at }) {
   const event = first.waited_ms >= longWait && !last.late ? first : last;
-  return html`<${WaitsStart} of=${event} />
-    <a href=${linkTo(event)} data-entry=${event.id} onClick=${() => rememberClicked(event)}><${Time} at=${at} /></a>`;
+  return html`<a href=${linkTo(event)} data-entry=${event.id}
+    onClick=${() => rememberClicked(event)}><${Time} at=${at} /></a>`;
 }
 
 /** @param {Row} row @param {boolean} ofClient */

@@ -14,7 +14,7 @@ function Picture({ nodes }) {
   const radius = nodes.length > 1 ? 1 : 0;
   const at = nodes.map((_, i) => {
     const angle = -Math.PI / 2 + (2 * Math.PI * i) / nodes.length;
-    return { x: 160 + Math.cos(angle) * 100 * radius, y: 82 + Math.sin(angle) * 60 * radius };
+    return { x: 160 + Math.cos(angle) * 100 * radius, y: 100 + Math.sin(angle) * 60 * radius };
   });
   const hosts = nodes.map((node) => node.hosts?.[0] ?? 'no host yet');
   const says = `The nodes: ${nodes.map(({ id }, i) => `${id} at ${hosts[i]}`).join(', ')}`;
@@ -25,10 +25,10 @@ function Picture({ nodes }) {
     ({ x, y }, i) => html`<g class=${nodes[i].hosts?.length ? 'placed' : ''}>
       <circle cx=${x} cy=${y} r="18" />
       <text x=${x} y=${y + 5}>${nodes[i].id}</text>
-      <text class="sub" x=${x} y=${y + 34}>${hosts[i]}</text>
+      <text class="sub" x=${x} y=${y < 100 ? y - 26 : y + 34}>${hosts[i]}</text>
     </g>`,
   );
-  const height = Math.max(82, ...at.map(({ y }) => y)) + 42;
+  const height = Math.max(...at.map(({ y }) => y)) + 42;
   return html`<svg class="topology" viewBox="0 0 320 ${height}" role="img" aria-label=${says}>${edges}${circles}</svg>`;
 }
 

@@ -189,8 +189,8 @@ function Links({ of: entry, acquire }) {
   const isContended = acquire.waited_ms >= longWait || kind === 'deadlock' || kind === 'failed_tries';
   const links = [
     ['Other waiters at that time', acquire.pile_up_id && openLink(acquire.pile_up_id)],
-    ['Run', runLink(entry)],
-    ['Trace', spansLink(entry)],
+    ['Show run', runLink(entry)],
+    ['Show trace', spansLink(entry)],
     [onKeyPage ? 'Zoom in on it' : 'Timeline of the key', key && !loggedAt(id) && keyLink(entry.event)],
     ['What else happened then', evidenceLink('/history', { id: entry.topic ? id : '' }, from, to)],
     ['Requests at that time', isContended && evidenceLink('/requests', { pattern: key }, from, to)],
@@ -244,7 +244,7 @@ function Victims({ of: { victims = [], victim_count: total = 0, from_ms: from, t
       {
         name: 'Details',
         kind: 'actions',
-        cell: ({ key, token, run }) => run && html`<a href=${href('/run', { key, token })}>Run</a>`,
+        cell: ({ key, token, run }) => run && html`<a href=${href('/run', { key, token })}>Show run</a>`,
       },
     ],
   });

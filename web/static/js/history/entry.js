@@ -13,7 +13,7 @@
 
 /** @typedef {Omit<NonNullable<Api.ActivityEntry['action']>, 'outcome'> & {outcome: Api.AuditLine['outcome']}} Action */
 
-/** From this length on, a chart draws a wait, and a list stresses it. In ms. */
+/** From this length on, a list stresses a wait. In ms. */
 export const longWait = 1000;
 
 /** The filters, the most serious one first. @type {Record<Api.Topic, {label: string, tone: string}>} */

@@ -53,8 +53,9 @@ export function Scope({ of: { q, key, prefix } }) {
 
 /** @param {{following: boolean, onClick: () => void}} props */
 export function Follow({ following, onClick }) {
-  return html`<button type="button" class="follow" aria-pressed=${following} title="Show new entries as they happen (p)"
-    onClick=${onClick}><i></i>Follow</button>`;
+  return html`<button type="button" class="follow" aria-keyshortcuts="p" onClick=${onClick}>
+    ${following ? 'Pause' : 'Resume'}
+  </button>`;
 }
 
 /** How many keys a search of the history offers. */
@@ -73,7 +74,7 @@ export function KeyLinks({ q }) {
 
 /** One button for each kind that has entries. @param {{kind: string, counts: Record<string, number>}} props */
 export function Topics({ kind, counts }) {
-  const chosen = kind === live ? [] : kind.split(',').filter(Boolean);
+  const chosen = kind.split(',').filter(Boolean);
   /** @param {string} name */
   const toggle = (name) => {
     const next = chosen.includes(name) ? chosen.filter((other) => other !== name) : [...chosen, name];
@@ -89,13 +90,17 @@ export function Topics({ kind, counts }) {
       return html`<button type="button" key=${name} data-topic=${name} aria-pressed=${chosen.includes(name)}
         onClick=${() => toggle(name)}><i class=${tone}></i>${label} ${number}</button>`;
     });
+  return html`<div class="topics" role="group" aria-label="Kinds of events">${stored}</div>`;
+}
+
+/** Switches between the stored events and those of the feed. @param {{isStored: boolean}} props */
+export function Views({ isStored }) {
+  const params = { ...Object.fromEntries(currentPage().query), ...noRefinement };
   const present = { from: '', to: '', at: '', incident: '', live: '' };
-  const toggleLive = () => changeParams({ ...noRefinement, ...present, kind: kind === live ? '' : live });
-  return html`<div class="topics" role="group" aria-label="Kinds of events">
-    ${stored}
-    <button type="button" class="unstored" data-topic=${live} aria-pressed=${kind === live} onClick=${toggleLive}
-      title="Show all events as they happen, including ordinary grants and releases">Live events</button>
-  </div>`;
+  return html`<nav class="views history-views" aria-label="Views">
+    <a href=${href('/history', { ...params, kind: '' })} aria-current=${isStored}>Unusual events</a>
+    <a href=${href('/history', { ...params, ...present, kind: live })} aria-current=${!isStored}>All new events</a>
+  </nav>`;
 }
 
 /** Chooses one result of the traces, or of the events from the feed. @param {{of: string[], value: string}} props */

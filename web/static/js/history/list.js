@@ -1,5 +1,5 @@
 // The entries of History.
-import { html, Key } from '../ui.js';
+import { html, Badge, Key } from '../ui.js';
 import { wordsOf } from '../events.js';
 import { duration, keyText, times } from '../format.js';
 import { modeOf } from '../outcome.js';
@@ -46,13 +46,15 @@ export function Story({ of: { event, seq } }) {
 }
 
 /** What else the server says about an event. @param {{of: Api.PastEvent}} props */
-export function Notes({ of: { words, outage, kind, late } }) {
+export function Notes({ of: { words, outage, kind, late, pile_up: waits } }) {
   const notes = words?.notes && html`<${Sentence} text=${words.notes.join(' ')} /> `;
+  const start = waits && html`Waiting began at <${Time} at=${waits.from_ms} />.`;
   const end = words?.until_ms && html`Set to end at <${Time} at=${words.until_ms} />.`;
   const cause =
     outage?.id && kind !== 'outage' && html`<a href=${href('/history', { id: outage.id })}>Show the outage</a>`;
   const repeatsLoss = kind === 'not_current' && !late?.maybe_delayed; // after an outage, the loss may have no entry
-  return html`${(notes || end || cause) && html`<div class="muted detail notes">${notes}${end}${cause}</div>`}
+  const parts = [notes, start, end, cause].filter(Boolean);
+  return html`${parts.length > 0 && html`<div class="muted detail notes">${parts}</div>`}
     <${Lateness} of=${late} quiet=${repeatsLoss} />`;
 }
 
@@ -78,12 +80,7 @@ function Lateness({ of: late, quiet = false }) {
 /** @param {{of: Entry}} props */
 export function Heading({ of: entry }) {
   const { title, tone = '' } = wordsOf(entry.event);
-  return html`<span class="badge ${tone}">${title}</span>`;
-}
-
-/** When a group of waits began. Its entry's time is its end, which can be after the range. @param {{of: Api.PastEvent}} props */
-export function WaitsStart({ of: { pile_up: waits } }) {
-  return waits && html`<div class="muted"><${Time} at=${waits.from_ms} /> to</div>`;
+  return html`<${Badge} kind=${tone}><span class="event-title">${title}</span><//>`;
 }
 
 /** The time of an entry, which opens it. @param {Entry} entry */
@@ -91,15 +88,12 @@ function timeCell(entry) {
   const { id } = entry.event;
   const time = html`<${Time} at=${entry.at_ms} fine=${Boolean(entry.seq)} />`;
   const link = id ? openLink(id) : spansLink(entry);
-  return link ? html`<${WaitsStart} of=${entry.event} /><a href=${link} data-entry=${id}>${time}</a>` : time;
+  return link ? html`<a href=${link} data-entry=${id}>${time}</a>` : time;
 }
 
 /** The next step from an entry. @param {Entry} entry */
 function moreCell(entry) {
-  const { event } = entry;
-  if (event.pile_up) return html`<a href=${openLink(event.id)}>Waiters</a>`;
-  if (event.outage?.victim_count) return html`<a href=${openLink(event.id)}>Affected</a>`;
-  return entry.run && event.kind !== 'granted' && html`<a href=${runLink(entry)}>Run</a>`;
+  return entry.run && entry.event.kind !== 'granted' && html`<a href=${runLink(entry)}>Show run</a>`;
 }
 
 /**
@@ -129,7 +123,7 @@ export function List({ entries }) {
       { name: 'Event', cell: (entry) => html`<${Heading} of=${entry} />` },
       { name: 'Key', kind: 'name', cell: ({ event }) => html`<${KeyThen} of=${event} />` },
       { name: 'What happened', kind: 'prose', cell: (entry) => html`<${Story} of=${entry} />` },
-      { name: 'Details', kind: 'actions', cell: moreCell },
+      { name: 'Details', kind: 'actions', from: 'tablet', cell: moreCell },
     ],
   });
   return html`<div onClick=${openRow}>${rows}</div>`;

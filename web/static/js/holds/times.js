@@ -30,6 +30,6 @@ export function timesOf(activity, summary) {
 export function gapOf(activity, summary) {
   const gap = activity.longest_break;
   if (lengthOf(gap) < leastGap) return null;
-  const text = `${isRecorded(gap, summary) ? 'none' : 'none recorded'} for ${duration(lengthOf(gap))}`;
+  const text = `${isRecorded(gap, summary) ? 'No holds' : 'No recorded holds'} for ${duration(lengthOf(gap))}`;
   return html`${text}<div class="muted detail">${spanText(gap, summary)}</div>`;
 }

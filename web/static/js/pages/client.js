@@ -1,20 +1,19 @@
-import { html, Title, Name, Key, Empty, Lease, WaitCause } from '../ui.js';
+import { html, Title, Name, Key, Lease, WaitCause } from '../ui.js';
 import { useAction } from '../dialog.js';
 import { count, duration, keyText } from '../format.js';
 import { timed } from '../feed-rows.js';
-import { back, feed, currentPage } from '../state.js';
+import { back, feed, currentPage, href } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { Menu } from '../parts/controls.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
 import { TimelineList, useTimelineRange, useTimeline } from '../timeline.js';
-import { ClientWaits } from '../client-waits.js';
 import { counted } from '../contention/text.js';
 import { HoldsCard } from '../holds/card.js';
 import { Problems } from '../problems/list.js';
 import { ReleaseAllButton } from '../release.js';
 import { mayOperate } from '../team.js';
-import { Open, PastConnections, UnknownNodes } from '../connections.js';
+import { Open, UnknownNodes } from '../connections.js';
 
 export function ClientPage() {
   const name = currentPage().query.get('name') ?? '';
@@ -28,7 +27,6 @@ export function ClientPage() {
   });
   const { data } = answer;
   const timeline = useTimeline({ client: name }, useTimelineRange(data ? idleTime(data) : 0));
-  const hasPileUps = !currentPage().query.has('result');
   const mayRelease = data?.held.some((row) => mayOperate(row.key));
   const present = answered(
     answer,
@@ -39,12 +37,10 @@ export function ClientPage() {
       ${mayRelease && html`<${Menu}><${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload} /><//>`}
     </${Title}>
     <div class="leading"><${Problems} program=${name} /><${HoldsCard} of=${timeline.holds} by="pattern" /></div>
-    ${hasPileUps && html`<${ClientWaits} of=${timeline} name=${name} />`}
     ${timeline.isCurrent && present}
     <div class="grid below"><${TimelineList} of=${timeline} /></div>
-    <${PastConnections} client=${name} range=${timeline.range} />
     ${!timeline.isCurrent && html`<div class="below">${present}</div>`}
-    ${data && html`<${Connections} of=${data} onAct=${openDialog} />`}
+    ${data && html`<${Connections} of=${data} name=${name} onAct=${openDialog} />`}
     ${dialog}`;
 }
 
@@ -100,8 +96,8 @@ function waiting(rows) {
   </section>`;
 }
 
-/** @param {{of: Api.Client, onAct: (action: import('../dialog.js').Action) => void}} props */
-function Connections({ of: { connections, addresses, tokens, nodes }, onAct }) {
+/** @param {{of: Api.Client, name: string, onAct: (action: import('../dialog.js').Action) => void}} props */
+function Connections({ of: { connections, addresses, tokens, nodes }, name, onAct }) {
   const none = nodes?.some(({ error }) => error) ? 'No known connections' : 'Not connected now';
   const named = tokens.filter(Boolean);
   const summary = [
@@ -110,8 +106,11 @@ function Connections({ of: { connections, addresses, tokens, nodes }, onAct }) {
     named.length > 0 && `client token ${named.join(', ')}`,
   ];
   return html`<section class="card flush below">
-    <header><h2>Connections now</h2><span class="muted">${summary.filter(Boolean).join(', ')}</span></header>
-    <${Open} list=${connections} empty=${html`<${Empty} title=${none} />`} onAct=${onAct} />
+    <header>
+      <h2>Connections now</h2><span class="muted">${summary.filter(Boolean).join(', ')}</span>
+      <a class="more" href=${href('/clients', { show: 'closed', q: name })}>Show closed connections</a>
+    </header>
+    <${Open} list=${connections} empty=${html`<p class="muted none">${none}</p>`} onAct=${onAct} />
     <${UnknownNodes} of=${nodes} />
   </section>`;
 }

@@ -14,7 +14,7 @@ import { mineParameter } from '../team.js';
 import { EventChart } from '../history/chart.js';
 import { Chosen, closeEntry } from '../history/chosen.js';
 import { nearest, topics } from '../history/entry.js';
-import { Follow, KeyLinks, pageFilters, Scope, Topics } from '../history/filters.js';
+import { Follow, KeyLinks, pageFilters, Scope, Topics, Views } from '../history/filters.js';
 import { Gap } from '../history/gaps.js';
 import { openLink } from '../history/list.js';
 import { Stored, storedEntries, useAudit } from '../history/stored.js';
@@ -70,7 +70,7 @@ export function History() {
     return html`<${EventChart} of=${ground} buckets=${withActions(buckets, from, to, onlyLogged)} />`;
   };
   const paused =
-    range.since && !following && html`<${Gap}>Live updates are paused. Select Follow to see newer events.<//>`;
+    range.since && !following && html`<${Gap}>Live updates are paused. Select Resume to see newer events.<//>`;
   const stored = answered(
     { ...paged.polled, data: loading && entries.length === 0 ? null : (activity ?? null) },
     (first) =>
@@ -78,15 +78,16 @@ export function History() {
   );
   const stream = html`<${Stream} following=${following} range=${range} />`;
 
-  return html`<${Title} title="History" question=${isStored ? 'Unusual events' : 'Every event, as it happens'}>
+  return html`<${Title} title="History">
       <${Scope} of=${filters} /><${Follow} following=${following} onClick=${toggleFollow} />
     <//>
+    <${Views} isStored=${isStored} />
     ${isStored && html`<${NoFeed} />`}
     ${isStored && !outage.value && html`<${KeyLinks} q=${filters.q} />`}
     ${id && html`<${Chosen} key=${id} id=${id} />`}
     ${!id && range.at > 0 && html`<${Moment} at=${range.at} query=${search} listed=${loading ? [] : entries} />`}
     <section class="card history-summary" aria-busy=${isStored && loading}>
-      <${Topics} kind=${filters.kind} counts=${counts} />
+      ${isStored && html`<${Topics} kind=${kind} counts=${counts} />`}
       ${isStored ? activity && chart(activity) : html`<div class="toolbar"><${StreamChoices} /></div>`}
     </section>
     <section class="card flush history-list" aria-busy=${isStored && loading}>${isStored ? stored : stream}</section>`;

@@ -153,7 +153,7 @@ export function JobList({ entries, subject, filter }) {
         from: 'desktop',
         cell: (e) => (e.line?.schedules_differ ? 'varies' : nextTick(e.job)),
       },
-      { name: 'Last run', kind: 'name', from: 'desktop', cell: lastHost },
+      { name: 'Last run', kind: 'name', from: 'desktop', cell: lastRunCell },
       { name: 'Recent runs', kind: 'num', from: 'tablet', cell: recentRuns },
     ],
   });
@@ -195,8 +195,9 @@ function state({ job: j, line, incident, machine }, subject) {
   const isShared = subject.machine && machine !== subject.machine;
   const failure = j.last_failure;
   const hasJustRecovered = !line && j.state === 'succeeded' && failure?.token && failure.token === j.runs.at(-2)?.token;
+  const recovery = `after a failure on ${failure?.host}`;
   return html`<${JobState} of=${j.state} />
-    ${hasJustRecovered && html`<div class="job-note job-mode">after a failure on ${keyText(failure.host ?? '')}</div>`}
+    ${hasJustRecovered && html`<div class="job-note job-mode"><${Sentence} text=${recovery} /></div>`}
     ${isHidden && html`<div class="job-incident"><${Badge} kind="bad">open incident</${Badge}></div>`}
     ${j.watched && html`<div class="job-note job-mode">only watched</div>`}
     ${isShared && html`<div class="job-note job-mode">${j.watched ? 'shared' : 'with the lock'}</div>`}
@@ -218,13 +219,15 @@ function nextTick(j) {
 }
 
 /** @param {Api.JobEntry} entry */
-function lastHost(entry) {
+function lastRunCell(entry) {
   const { job: j, line } = entry;
   if (line) return html`<a href=${href('/jobs', { line: line.name })}>${machineCount(line.machines)}</a>`;
   if (!j.last_run) return '–';
-  const { host = '', client = '', start, duration_ms: ms } = j.last_run;
+  const { host = '', client = '', start, outcome, duration_ms: ms } = j.last_run;
   const name = html`<${Name} of=${host} title=${keyText(client)} />`;
-  return html`${toMachine(entry, host, name)}<div class="job-note" title=${at(j, start)}>took ${duration(ms)}</div>`;
+  const length = outcome === 'running' ? 'still running' : `took ${duration(ms)}`;
+  return html`<span title=${at(j, start)}>${ago(j, start)}</span>
+    <div class="job-note who">${toMachine(entry, host, name)}${length}</div>`;
 }
 
 /** Links to a machine, unless it was forgotten. @param {Api.JobEntry} entry @param {string} host @param {Content} name */

@@ -179,7 +179,7 @@ function PastKeys({ of: { polled, keys } }) {
           ${label && html`<${Name} of=${label} />`}
         </div>`,
       },
-      { name: 'Last holder', kind: 'key', from: 'tablet', cell: (k) => html`<${Who} of=${k.last ?? {}} brief />` },
+      { name: 'Last holder', kind: 'name', from: 'tablet', cell: (k) => html`<${Who} of=${k.last ?? {}} brief />` },
       { name: 'Held for', kind: 'num', from: 'desktop', cell: ({ last }) => (last ? duration(last.held_for_ms) : '–') },
       { name: 'Result', cell: ({ last }) => (last ? html`<${Result} of=${{ ...last, kind: last.end }} />` : '–') },
       { name: 'When', kind: 'num', cell: (k) => html`<${Time} at=${arrival(polled.at) - ageOf(k)} />` },

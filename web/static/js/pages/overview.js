@@ -1,6 +1,6 @@
 // The first page: the load, the problems, the locks and the jobs.
 import { html, Title } from '../ui.js';
-import { AdmissionState, NearLimits, useAdmission } from '../admission.js';
+import { AdmissionState, useAdmission } from '../admission.js';
 import { Trial } from '../appliance-state.js';
 import { Help } from '../explain.js';
 import { duration } from '../format.js';
@@ -37,7 +37,6 @@ export function Overview() {
     <${ProblemList} of=${problems} />
     <${Upgrade} />
     <${SettingsReminders} />
-    ${admission && html`<${NearLimits} of=${admission} />`}
     ${outage.value ? html`<${Outage} />` : cards}
     <div class="precautions"><${Notifies} /><${LastBackup} /></div>
   </div>`;

@@ -82,11 +82,11 @@ function Verdict({ of: details, job }) {
   if (run.stopped && run.outcome === 'interrupted') text = 'stopped by an admin';
   if (running) text = `running for ${duration(run.duration_ms)}`;
   if (slow) text += `, longer than its limit of ${setting(limit)}`;
+  const outcome = text.startsWith(words(state))
+    ? html`<b class="kind ${toneOf(state)}">${text}</b>`
+    : html`<${Badge} kind=${toneOf(state)}>${words(state)}</${Badge}>${text}`;
   return html`<section class="card verdict">
-    <p class="job-states job-verdict">
-      <${Badge} kind=${toneOf(state)}>${words(state)}</${Badge}>${run.watched && html`<${OnlyWatched} />`}
-      ${text !== words(state) && text}
-    </p>
+    <p class="job-states job-verdict">${outcome}${run.watched && html`<${OnlyWatched} />`}</p>
     <${StopNote} of=${run.stopped} pending=${running} watched=${run.watched} />
     ${run.lost_in && html`<p><${OutageLink} of=${run} button /></p>`}
     ${toneOf(run.outcome) === 'bad' && html`<${OtherStarts} key=${run.token} job=${details.key} token=${run.token} />`}
@@ -97,9 +97,12 @@ function Verdict({ of: details, job }) {
 
 /** A link can be hours old, so the page also says how the job is doing by now. @param {{of: Api.Job, run: Api.JobRun}} props */
 function JobNow({ of: job, run }) {
+  const isSaid = job.last_run?.token === run.token && headline(job) === runText(run);
   return html`<section class="card verdict job-now">
     <header><h2>The job now</h2><a class="more" href=${href('/job', { key: job.key })}>Show all its runs</a></header>
-    <p class="job-states"><${JobState} of=${job.state} />${headline(job)}<${ExplainState} of=${job.state} /></p>
+    <p class="job-states">
+      <${JobState} of=${job.state} />${!isSaid && headline(job)}<${ExplainState} of=${job.state} />
+    </p>
     <${PauseNote} of=${job.pause} />
     <${LastSuccess} of=${job} besides=${run} />
   </section>`;

@@ -1,6 +1,6 @@
 // One trace: where a request spent its time, and what became of its lock.
 import { html, Title, Key, RawJson, Who } from '../ui.js';
-import { fine, keyText } from '../format.js';
+import { fine } from '../format.js';
 import { answered, arrival, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { Time } from '../parts/time.js';
@@ -8,7 +8,6 @@ import { TraceResult } from '../parts/trace-result.js';
 import { back, currentPage, evidenceLink, href, traceLink } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { GoneTrace } from '../gone-trace.js';
-import { entryOf, incidentOf, pastEvent } from '../history/entry.js';
 import { Story } from '../history/list.js';
 import { grantResults, traceFacts } from '../trace-facts.js';
 import { whyLink } from '../timeline.js';
@@ -18,63 +17,48 @@ export function TracePage() {
   const answer = useApi('/traces/{id}', { id: query.get('id') ?? '', span: query.get('span') ?? '' }, 0);
   useNoFeed();
   useKeys({ Escape: () => back('/traces') });
-  const content = answered(answer, (t) => {
-    const at = Math.round(arrival(answer.at) - t.ago_ms);
-    const toKey = evidenceLink('/key', { key: t.key }, at - t.duration_ms, at);
-    return html`<div class="grid">
+  const { data } = answer;
+  const at = Math.round(arrival(answer.at) - (data?.ago_ms ?? 0));
+  const content = answered(
+    answer,
+    (t) => html`<div class="grid">
       <section class="card span-8">
         <header>
-          <h2><a href=${toKey}><${Key} of=${t.key} link=${false} /></a></h2>
-          <${TraceResult} outcome=${t.outcome} name=${t.spans[0]?.name} />
-          <span class="muted">${fine(t.duration_ms)}, until <${Time} at=${at} /></span>
+          <h2>Where the time went</h2><a class="more" href=${timelineLink(t, at)}>Show it in the timeline</a>
         </header>
-        ${t.outcome && html`<${Why} of=${eventOf(t, at)} />`}
+        ${t.words && html`<div class="chosen-entry"><${Story} of=${{ event: { words: t.words } }} /></div>`}
         <div class="waterfall">${t.spans.map((s) => spanRow(s, t, at))}</div>
         <${WholeLock} of=${t} />
       </section>
-      <section class="card span-4 trace-facts"><header><h2>Details</h2></header><${Facts} of=${factsOf(t, at)} /></section>
+      <section class="card span-4 trace-facts"><header><h2>Details</h2></header><${Facts} of=${factsOf(t)} /></section>
       <${RawJson} of=${t} />
-    </div>`;
-  });
-  const shortID = keyText(query.get('id') ?? '').slice(0, 8);
-  const head = html`<a class="crumb" href=${href('/traces')}>Traces</a> <span class="key">${shortID}</span>`;
-  return html`<${Title} title="Trace" head=${head} />
+    </div>`,
+  );
+  const key = data ? html`<${Key} of=${data.key} whole />` : 'Trace';
+  const head = html`<a class="crumb" href=${href('/traces')}>Traces</a> <span class="name">${key}</span>`;
+  const summary =
+    data &&
+    html`<${TraceResult} outcome=${data.outcome} name=${data.spans[0]?.name} />${' '}
+    at <${Time} at=${at} />`;
+  return html`<${Title} title="Trace" head=${head} question=${summary} />
     ${answer.problem?.status === 404 ? html`<${GoneTrace} problem=${answer.problem} />` : content}`;
 }
 
-/** @param {Api.Trace} t @param {number} at when it ended @returns {import('../parts/facts.js').Fact[]} */
-function factsOf(t, at) {
-  const event = eventOf(t, at);
+/** @param {Api.Trace} t @returns {import('../parts/facts.js').Fact[]} */
+function factsOf(t) {
+  const about = t.spans[0]?.attributes ?? {};
+  const who = { client: about['ticketing.client'], address: about['client.address'] };
   return [
-    ['Client', (event.client || event.address) && html`<${Who} of=${event} brief />`],
-    ...traceFacts(t.spans[0]?.attributes ?? {}),
-    ['Trace ID', html`<span class="mono">${t.id}</span>`],
+    ['Client', (who.client || who.address) && html`<${Who} of=${who} brief />`],
+    ...traceFacts(about),
+    ['Trace ID', html`<span class="mono trace-id">${t.id}</span>`],
   ];
 }
 
-/** Returns the acquire of a trace as an event. @param {Api.Trace} t @param {number} at when it ended */
-function eventOf(t, at) {
-  const about = t.spans[0]?.attributes ?? {};
-  const queued = t.spans.find((s) => s.name === 'queue')?.duration_ms ?? 0;
-  return pastEvent({
-    kind: t.outcome,
-    key: t.key,
-    at_ms: at,
-    client: about['ticketing.client'] ?? '',
-    address: about['client.address'] ? `${about['client.address']}:${about['client.port']}` : '',
-    token: about['ticketing.token'] ?? '',
-    waited_ms: Math.round(1000 * Number(about['ticketing.waited_s'] ?? 0) || queued),
-    words: t.words,
-  });
-}
-
-/** Only a grant has an ID that its trace knows. @param {{of: Api.PastEvent}} props */
-function Why({ of: event }) {
-  const { key, token } = event;
-  const link = token ? whyLink(key, token) : evidenceLink('/key', { key }, ...incidentOf(event));
-  return html`<div class="chosen-entry">
-    <${Story} of=${entryOf(event)} /><p class="links"><a href=${link}>Show it in the timeline</a></p>
-  </div>`;
+/** Only a grant has an ID that its trace knows. @param {Api.Trace} t @param {number} at when it ended */
+function timelineLink({ key, spans: [root], duration_ms: length }, at) {
+  const token = root?.name === 'acquire' && root.attributes['ticketing.token'];
+  return token ? whyLink(key, token) : evidenceLink('/key', { key }, at - length, at);
 }
 
 /** @type {Record<string, string>} */
@@ -121,19 +105,17 @@ function spanBar(s, total, name) {
   </div>`;
 }
 
-/** The grant's spans on a scale of their own, because a hold can dwarf its acquire. @param {{of: Api.Trace}} props */
+/** The grant's other spans have their own scale, as a hold can dwarf its acquire. @param {{of: Api.Trace}} props */
 function WholeLock({ of: trace }) {
   const spans = trace.grant_spans ?? [];
-  if (spans.length < 2) return null;
+  const others = spans.filter((s) => s.id !== trace.spans[0].id);
+  if (others.length === 0) return null;
   const token = spans[0].attributes['ticketing.token'];
   const total = Math.max(...spans.map((s) => s.start_ms + s.duration_ms));
   /** @param {Api.Span} s */
-  const name = (s) =>
-    s.id === trace.spans[0].id
-      ? html`<b>${s.name}</b>`
-      : html`<a href=${traceLink(s.trace ?? '', { span: s.id, key: trace.key, token })}>${s.name}</a>`;
+  const name = (s) => html`<a href=${traceLink(s.trace ?? '', { span: s.id, key: trace.key, token })}>${s.name}</a>`;
   return html`<div class="waterfall whole-lock">
-    <h3>All spans of this lock</h3>
-    ${spans.map((s) => spanBar(s, total, name(s)))}
+    <h3>Other spans of this lock</h3>
+    ${others.map((s) => spanBar(s, total, name(s)))}
   </div>`;
 }

@@ -95,7 +95,10 @@ export function Original({ text, label = 'Details' }) {
   return html`<details class="original"><summary>${label}</summary><pre>${text}</pre></details>`;
 }
 
-/** Untrusted text in which no figure is separated from its unit. @param {{text: string}} props */
+/**
+ * Untrusted text in which no line ends between a figure and its unit, or inside a name.
+ * @param {{text: string}} props
+ */
 export function Sentence({ text }) {
   return splitAtQuantities(keyText(text)).map((part, i) =>
     i % 2 ? html`<span class="quantity">${part}</span>` : part,
