@@ -48,8 +48,8 @@ var (
 		Title: "Earlier data is back", Topic: explain.LostRecords,
 		Says: "{who} started without its data, and its data directory {dir} now has data again",
 		Advice: "If that is the missing data, mount it on all nodes, stop them all, and then start them. They " +
-			"continue with the earlier records after a grace period of 250 s. Runs since the empty start are forgotten, so " +
-			"those jobs can run again.",
+			"continue with the earlier records after a grace period of 250 s. Runs since the empty start are " +
+			"forgotten, so those jobs can run again.",
 	}})
 
 	Undone = add(Kind{Name: "restore_undone", Code: "restore_undone", Level: Warning, Notifies: true, Words: Words{
@@ -91,9 +91,9 @@ var (
 
 	LowSpace = add(Kind{Name: "disk_space", Level: Warning, Notifies: true, Words: Words{
 		Title: "Low disk space", Topic: explain.DiskSpace, Says: "{who} is low on disk space: {free} MiB free in {dir}",
-		Advice: "Enlarge the disk, or delete files outside the data directory, until {enough} MiB are free. With less " +
-			"than {reserve} MiB in its data directory, a server deletes its history files, and with a full disk it " +
-			"stops serving.",
+		Advice: "Enlarge the disk, or delete files outside the data directory, until {enough} MiB are free. With " +
+			"less than {reserve} MiB in its data directory, a server deletes its history files, and with a full " +
+			"disk it stops serving.",
 	}})
 
 	BackupsStopped = add(Kind{
@@ -102,7 +102,8 @@ var (
 			Says: backups.StoppedText + ": the last one was stored at {at}",
 			Advice: "Find out why \"ticketing snapshot save\" fails or no longer runs: see " +
 				"\"systemctl status ticketing-backup.timer ticketing-backup\" on a node, or the backup CronJob in " +
-				"Kubernetes. If you have ended the daily backups on purpose, run \"ticketing snapshot stop-expecting\".",
+				"Kubernetes. If you have ended the daily backups on purpose, run " +
+				"\"ticketing snapshot stop-expecting\".",
 		},
 	})
 	AuditFailing = add(Kind{Name: "audit_failing", Code: "audit_failing", Level: Warning, Notifies: true, Words: Words{

@@ -52,7 +52,8 @@ var (
 	}})
 
 	LongWait = add(Kind{Group: "queue", About: OfWaits, Role: Joins, Words: Words{
-		Title: "Long waits", Label: "{waiters} waiting", Topic: explain.Queue, Says: "{waiter} has waited {waited}{why}",
+		Title: "Long waits", Label: "{waiters} waiting", Topic: explain.Queue,
+		Says: "{waiter} has waited {waited}{why}",
 	}})
 
 	HolderWaits = effect("the holder is itself waiting, and at the end of that chain, " +

@@ -91,8 +91,8 @@ var (
 		Topic: explain.PowerCut,
 		Says: "grace period after a crash, because the data may be outdated: " +
 			"no locks are granted or renewed for {left}",
-		Advice: "Wait. If the disks were rolled back to a snapshot, clients may still hold locks that the data lacks. " +
-			"If they weren't, you can end the wait: `ticketing waive-grace-period " + apitypes.Waiver + "`",
+		Advice: "Wait. If the disks were rolled back to a snapshot, clients may still hold locks that the data " +
+			"lacks. If they weren't, you can end the wait: `ticketing waive-grace-period " + apitypes.Waiver + "`",
 	}
 	TooFewVoters = Words{Advice: "Add a node: a cluster of three tolerates one failure."}
 )

@@ -130,7 +130,8 @@ func TestActionsHaveNoRawParameters(t *testing.T) {
 func TestRunsAreJoined(t *testing.T) {
 	const minute = units.MinuteMillis
 	ran := func(n, length units.Millis, outcome string) event {
-		e := event{Kind: "released", At: n*minute + length, HeldFor: length, Token: fmt.Sprint(int64(n)), Client: "a x[1]"}
+		e := event{Kind: "released", At: n*minute + length, HeldFor: length, Token: fmt.Sprint(int64(n))}
+		e.Client = "a x[1]"
 		e.Outcome = outcome
 		return e
 	}
@@ -145,7 +146,8 @@ func TestRunsAreJoined(t *testing.T) {
 		start("failed_tries", 8, "a"), start("timeout", 8, "b"),
 	}
 	recorded := []jobs.Run{*endedRun(&list[7]), {
-		Outcome: "paused", Text: "skipped: twice", Start: (5 * minute).Time(), PeriodEnd: (7 * minute).Time(), Periods: 2,
+		Outcome: "paused", Text: "skipped: twice", Periods: 2,
+		Start: (5 * minute).Time(), PeriodEnd: (7 * minute).Time(),
 	}}
 	slices.Reverse(list)
 	var got []string

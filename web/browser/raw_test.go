@@ -5,11 +5,13 @@ import (
 	"testing"
 )
 
+const goErrors = `context (deadline|canceled)|(dial|read|write) tcp|i/o timeout|\bEOF\b|x509:|%!`
+
 // rawForms are what a page must put into words, set as code, or keep behind a click.
 var rawForms = map[string]*regexp.Regexp{
 	"a parameter":     regexp.MustCompile(`\b[a-z]+(_[a-z]+)+\b`),
 	"a field path":    regexp.MustCompile(`\w\[\d+\]\.\w`),
-	"an error of Go":  regexp.MustCompile(`context (deadline|canceled)|(dial|read|write) tcp|i/o timeout|\bEOF\b|x509:|%!`),
+	"an error of Go":  regexp.MustCompile(goErrors),
 	"a Go duration":   regexp.MustCompile(`[\s(](\d[\d.]*(h|m|s|ms|µs))+\b`),
 	"an ISO time":     regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d`),
 	"a command":       regexp.MustCompile(`\bticketing [a-z]+`),

@@ -174,7 +174,8 @@ func (p *Problem) follow(own problems.Row) {
 		p.Title = own.Title
 	}
 	var holds []string
-	for _, one := range p.Findings.Where(func(one *finding.Finding) bool { return one.Holder != "" && !p.isTold(one) }) {
+	hasUntoldHolder := func(one *finding.Finding) bool { return one.Holder != "" && !p.isTold(one) }
+	for _, one := range p.Findings.Where(hasUntoldHolder) {
 		holds = append(holds, one.Key()+" by "+one.Holder)
 	}
 	if holds != nil {
