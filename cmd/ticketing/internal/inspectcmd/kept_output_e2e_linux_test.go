@@ -90,7 +90,7 @@ func TestKeptOutputIsNowhereElse(t *testing.T) {
 		t.Errorf("the support archive lacks the run: %s", places["events.txt"])
 	}
 	for name, text := range places { // a row names programs and admins, which --hash-keys wouldn't hide
-		if strings.Contains(text, "Job failed") || strings.Contains(text, "has_page") {
+		if strings.Contains(text, `"current": true`) || strings.Contains(text, "has_page") {
 			t.Errorf("the support archive has the list of problems in %s", name)
 		}
 	}
