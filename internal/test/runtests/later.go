@@ -84,7 +84,7 @@ var laterTests = map[string][]string{
 		"TestThePrintedStepsMonitorTwoNewClusters",
 	},
 	"web/browser": {
-		"TestAClientsPageListsTheClosedConnectionsOfItsRange",
+		"TestAClientsPageLeadsToItsClosedConnections",
 		"TestAClusterWithoutABundleChangesItsMembersInTheConsole",
 		"TestAConflictAndARecordFromTheFutureAreShownAndReset",
 		"TestACooldownAFailedReloadAndTheFormOfAnAppliance",
