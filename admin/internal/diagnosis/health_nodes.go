@@ -18,6 +18,9 @@ func (x *examination) addNodes() {
 		"node": x.State.ID, "why": finding.Reason(x.Why), "left": x.State.GracePeriod,
 		"healthy": healthy, "voters": voters, "needed": quorum,
 	}
+	if x.State.Role == replica.Stopped || !x.State.Clustered {
+		facts["why"] = x.Why // its first words only name the step that failed, and the cause comes last
+	}
 	if !x.Ready {
 		x.add(finding.NotReady, "", facts).Case = x.ownTrouble().Or(x.whyNotReady(healthy >= quorum))
 		if x.State.Role == replica.Waiting || x.State.ReasonCode == replica.ReasonAbsentMember {
