@@ -293,7 +293,7 @@ func TestManyKeys(t *testing.T) {
 	w.to("/keys")
 	w.awaitText("20,000 keys")
 	for _, at := range []int{0, 19900, 7000, 12345} {
-		w.do(evaluate(fmt.Sprintf("document.querySelector('.keys').scrollTop = %d * 32", at)))
+		w.do(evaluate(fmt.Sprintf("document.querySelector('.keys').scrollTop = %d * 36", at)))
 		w.await(fmt.Sprintf(`document.querySelector('tr[data-key="key-%05d"]')`, at+3))
 		if rows := eval[int](w, "document.querySelectorAll('tr[data-key]').length"); rows > 100 {
 			t.Errorf("got %d rows in the page, want at most 100", rows)
