@@ -55,7 +55,7 @@ func savePictures(d *demo) {
 	d.savePicture("jobs")
 
 	d.resize(530)
-	const failedRun = `document.querySelector('.job-facts a[href^="#/run?"]')`
+	const failedRun = `document.querySelector('main a[href^="#/run?"]')`
 	d.visit("/job?key=send-invoices", failedRun)
 	d.do(evaluate(failedRun + ".click()"))
 	d.await("document.querySelector('.job-now') && document.querySelector('.output')")
