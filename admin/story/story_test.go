@@ -31,6 +31,7 @@ func TestEventsInWords(t *testing.T) {
 	}{
 		{event{Kind: "outage", Text: "the server stopped"}, "outage/bad: No locks were granted for 12 s. The server"},
 		{event{Kind: "granted"}, "granted/: web got the lock."},
+		{event{Kind: "forced"}, "forced/bad: An admin released the lock of web by force after"},
 		{event{Kind: "granted", Waited: 2000, Cause: noLeader, Holder: restock},
 			"long wait/warn: web waited 2 s because there was no leader."},
 		{event{Kind: "granted", Waited: 2000, Holder: restock},
