@@ -13,7 +13,7 @@ import (
 // maxExamined is how many keys, and waiters of a key, a search examines if the first ones are standbys.
 const maxExamined = table.MaxRows
 
-// longestWaits returns the first waiter of each key that is no standby, the longest wait first.
+// longestWaits returns the first waiter of each key that isn't a standby, the longest wait first.
 func (a *reader) longestWaits(limit int) []service.LongWait {
 	var list []service.LongWait
 	for _, w := range a.Locks.Longest(maxExamined) {
@@ -28,7 +28,7 @@ func (a *reader) longestWaits(limit int) []service.LongWait {
 	return list[:min(len(list), limit)]
 }
 
-// firstWaiter returns the first waiter of a key that is no standby, or the zero Waiter.
+// firstWaiter returns the first waiter of a key that isn't a standby, or the zero Waiter.
 func (a *reader) firstWaiter(key string) service.Waiter {
 	if a.Locks.Key(key).OnlyStandbys {
 		return service.Waiter{}

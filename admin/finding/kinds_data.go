@@ -80,7 +80,7 @@ var (
 			"may have overlapped. To keep the locks, start it without --in-memory." + endsAfterDay,
 	}
 
-	// TokensAhead is no warning, because that would fail "status --strict" for up to years, and nobody could end it.
+	// TokensAhead isn't a warning, because that would fail "status --strict" for up to years, and nobody could end it.
 	TokensAhead = add(Kind{Name: "tokens_ahead", Code: "tokens_ahead", Level: Advisory, Words: Words{
 		Title: "Fencing tokens ahead", Topic: explain.TokensAhead,
 		Says: "the fencing tokens are {lead} ahead of the clock of {who}, which catches up at {at}",

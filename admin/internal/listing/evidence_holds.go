@@ -39,7 +39,7 @@ func (e *Evidence) holdOf(r *journal.Record) problems.Hold {
 		h.Ending = problems.Forced
 	case r.Has(journal.GaveUp):
 		h.Ending = problems.GivenUp
-	case r.Outcome == lock.Interrupted.String() && !h.IsRun: // a cancelled hold is no error
+	case r.Outcome == lock.Interrupted.String() && !h.IsRun: // a cancelled hold isn't an error
 	case r.Errored, r.Outcome != "" && r.Outcome != lock.Succeeded.String():
 		h.Ending = problems.Errored
 	}

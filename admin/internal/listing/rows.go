@@ -30,7 +30,8 @@ func (l *Listing) Problems(open finding.List) []Problem {
 	past, list := l.problems(), []Problem{}
 	for _, f := range open {
 		var own *problems.Problem
-		if past, own = l.take(&f, past); own == nil {
+		past, own = l.take(&f, past)
+		if own == nil {
 			shared := slices.IndexFunc(list, func(p Problem) bool { return mayShare(&f, &p) && l.goesOnAs(p.Of, &f) })
 			if shared >= 0 {
 				list[shared].Findings = append(list[shared].Findings, f)

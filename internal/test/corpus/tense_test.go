@@ -91,7 +91,7 @@ var sequelWords = map[symptom]string{
 }
 
 // hasShownHarm reports whether the clients have lately had a harm that a row shows: at the row's end, or as its sequel.
-// Other harm on its keys, such as routine tries, is no excuse. Neither is the wait of a run that has since ended.
+// Other harm on its keys, such as routine tries, doesn't count. Neither does the wait of a run that has since ended.
 func (o *outcome) hasShownHarm(r *row) bool {
 	hasKey, end := r.keyMatcher(), r.span(o.readAt).to
 	_, sequel, _ := strings.Cut(r.Summary, "Still happening: ")
